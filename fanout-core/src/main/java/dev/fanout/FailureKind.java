@@ -12,12 +12,13 @@ import java.util.Set;
 
 /**
  * Says whether an exception of a projection, filter or queue handler points to the event or to the target. The engine
- * and the Kafka runner both classify failures with {@link #of}. Later releases may add constants.
+ * retries every kind, and uses {@link #of} to tell an outage from a poison event. The Kafka runner also uses it to decide on
+ * dead letters. Later releases may add constants.
  */
 public enum FailureKind {
     /** An {@link OutageException} that is not wrapped. The target accepts no event now. */
     OUTAGE,
-    /** The cause chain contains a {@link CodecException}, so a retry cannot help. */
+    /** The cause chain contains a {@link CodecException}, so only another release can handle the event. */
     UNDECODABLE,
     /**
      * The cause chain contains a transient failure or a wrapped {@link OutageException}. {@link #transientRule} names the
@@ -28,8 +29,8 @@ public enum FailureKind {
      *   <li>The HTTP statuses 408, 429, 502, 503 and 504, and gRPC's {@code UNAVAILABLE}, {@code DEADLINE_EXCEEDED}, {@code
      *       RESOURCE_EXHAUSTED} and {@code ABORTED}, if getters such as {@code getStatusCode}, {@code status}, {@code code}
      *       or {@code getResponse} lead to them.
-     *   <li>An SQLState that starts with {@code 08}, {@code 53} or {@code 57P}, a deadlock, a serialization failure, and a
-     *       lock or statement timeout.
+     *   <li>An SQLState that starts with {@code 08}, {@code 53} or {@code 57P}, a deadlock, a serialization failure, a
+     *       read-only transaction, and a lock, statement or transaction timeout.
      *   <li>SMTP's 4xx replies, AWS's throttling, a closed AMQP connection, MongoDB's retryable errors, and a Redis server
      *       that is loading, busy or read-only. The failures inside a {@code MailSendException} or a {@code
      *       MessagingException} count as its causes.

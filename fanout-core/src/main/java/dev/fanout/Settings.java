@@ -35,7 +35,6 @@ public final class Settings implements Cloneable {
     private int attempts = 5;
     private Duration undecidedFor = Duration.ofMinutes(15);
     private List<Duration> retrySchedule = List.of();
-    private boolean retryTransientFailures = true;
     private Duration streamRetention = Duration.ofDays(7);
     private Duration retentionFloor = Duration.ofHours(1);
     private Duration historyRetention = Duration.ZERO;
@@ -492,29 +491,6 @@ public final class Settings implements Cloneable {
     @CheckReturnValue
     public Settings retrySchedule(List<Duration> intervals) {
         return with(copy -> copy.retrySchedule = Bounds.retryIntervals("retrySchedule", intervals));
-    }
-
-    /**
-     * {@return whether the children and consumers of this process {@linkplain ChildSpec#retryTransientFailures retry
-     * transient failures}} The default is true.
-     *
-     * <p>The setting does not affect what a child lists in {@link ChildSpec#retryOn}. It therefore has no effect on a
-     * {@code @FanoutHandler} of the Spring Boot starter, which retries every exception. To limit the calls for an event, use
-     * {@link ChildSpec#maxAttempts(int)} or the annotation's attribute of that name.
-     */
-    public boolean retryTransientFailures() {
-        return retryTransientFailures;
-    }
-
-    /**
-     * Sets {@link #retryTransientFailures()}.
-     *
-     * @param value false to turn the retries off, except for what a child lists in {@link ChildSpec#retryOn}
-     * @return a copy with the new value
-     */
-    @CheckReturnValue
-    public Settings retryTransientFailures(boolean value) {
-        return with(copy -> copy.retryTransientFailures = value);
     }
 
     /**

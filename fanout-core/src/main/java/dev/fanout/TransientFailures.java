@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout;
 
+import dev.fanout.internal.bridge.SqlState;
 import java.io.IOException;
 import java.lang.reflect.Method;
 import java.util.Comparator;
@@ -52,8 +53,13 @@ final class TransientFailures {
                     e -> statuses(e)
                             .filter(status -> status.getClass().getSimpleName().equals("Code")),
                     "^(UNAVAILABLE|DEADLINE_EXCEEDED|RESOURCE_EXHAUSTED|ABORTED)$"),
-            // A lost connection, a lack of resources, a server that stops or starts, a conflict, and timeouts.
-            new Rule("SQLState", "^SQLException$", getter("getSQLState"), "^((08|53|57P).*|40001|40P01|55P03|57014)"),
+            new Rule(
+                    "SQLState",
+                    "^SQLException$",
+                    e -> getter("getSQLState")
+                            .apply(e)
+                            .filter(code -> SqlState.of(code.toString()).isTransient()),
+                    ".+"),
             new Rule(
                     "database error",
                     "^SQLException$",

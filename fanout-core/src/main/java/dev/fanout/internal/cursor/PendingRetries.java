@@ -65,7 +65,7 @@ final class PendingRetries {
      */
     OptionalInt countFailure(Call call, Slot culprit, Outcome failure, boolean blamed, int ready, boolean sealed) {
         long now = partition.now();
-        int attempts = tracker.failed(culprit.record(), failure, now, culprit.pageSucceeded());
+        int attempts = tracker.failed(culprit.record(), failure, now);
         boolean suspect = mayBePoisonInHistory(failure);
         long entity = culprit.record().entityNo();
         if (suspect) {
@@ -74,7 +74,8 @@ final class PendingRetries {
         // With little traffic, nothing else can succeed to rule out an outage.
         // A new generation can wait, and must not go live by parking what an outage has rejected.
         int few = partition.attachment().isCopy() ? 1 : ChildHealth.MAX_POISON_ENTITIES;
-        boolean isQuiet = tracker.size() + ready <= few && (suspect || tracker.rulesOutOutage(now));
+        boolean isQuiet =
+                tracker.size() + ready <= few && (suspect || tracker.health().isSingleFailure());
         boolean poison = tracker.takeIfPoison(entity, now, isQuiet, sealed && ready == 0);
         return poison ? OptionalInt.of(attempts) : OptionalInt.empty();
     }

@@ -16,7 +16,6 @@ public final class ChildHealth {
     /** The entities that have failed since the last success, up to one more than {@link #MAX_POISON_ENTITIES}. */
     private final Set<Long> failing = new HashSet<>();
 
-    private long lastAddedAt;
     private long recoveredThrough;
     private long failureSequence;
     private boolean outageSuspected;
@@ -47,9 +46,9 @@ public final class ChildHealth {
     }
 
     /** Records a failure of an entity. */
-    synchronized void failed(long entity, long now) {
-        if (failing.size() <= MAX_POISON_ENTITIES && failing.add(entity)) {
-            lastAddedAt = now;
+    synchronized void failed(long entity) {
+        if (failing.size() <= MAX_POISON_ENTITIES) {
+            failing.add(entity);
         }
     }
 
@@ -62,16 +61,8 @@ public final class ChildHealth {
     }
 
     /** Returns whether at most one entity has failed since the last success. */
-    synchronized boolean isSingleFailure() {
+    public synchronized boolean isSingleFailure() {
         return failing.size() <= 1;
-    }
-
-    /**
-     * Returns whether at most {@link #MAX_POISON_ENTITIES} entities fail and none was added for {@code nanos}. An outage would keep
-     * adding entities.
-     */
-    synchronized boolean isConfinedFor(long nanos, long now) {
-        return failing.size() <= MAX_POISON_ENTITIES && now - lastAddedAt >= nanos;
     }
 
     /** Records that a retry has succeeded. */

@@ -34,8 +34,6 @@ public record FailureState(int attempts, int counted, Set<Fact> facts) {
         BLAMED_IN_REBUILD,
         /** A repartition waits for the entity, and so do the events whose success could rule out an outage. */
         HOLDS_BARRIER,
-        /** A declared schedule will retry the entity once it is parked. */
-        HAS_SCHEDULE,
         REQUEUED,
         /** A declared schedule has requeued the event. */
         SCHEDULED

@@ -15,7 +15,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 
 /**
@@ -36,7 +35,6 @@ public final class RetryTracker {
     private static final class RetryState {
         private final long firstFailedAt;
         private final long firstFailure;
-        private final BooleanSupplier batchSucceeded;
         private long firstFailedCall = Long.MAX_VALUE;
         private long position;
         private long version;
@@ -53,10 +51,9 @@ public final class RetryTracker {
 
         private boolean inOutage;
 
-        RetryState(long now, long firstFailure, BooleanSupplier batchSucceeded) {
+        RetryState(long now, long firstFailure) {
             this.firstFailedAt = now;
             this.firstFailure = firstFailure;
-            this.batchSucceeded = batchSucceeded;
         }
     }
 
@@ -67,16 +64,16 @@ public final class RetryTracker {
         this.policy = policy;
     }
 
-    /** Records a failure, and returns the attempts so far. {@code batchSucceeded} tells of the events read with this one. */
-    public synchronized int failed(LogRecord record, Outcome failure, long now, BooleanSupplier batchSucceeded) {
+    /** Records a failure, and returns the attempts so far. */
+    public synchronized int failed(LogRecord record, Outcome failure, long now) {
         // For a latest-only child, the failing event may change between attempts.
         RetryState state = failing.computeIfAbsent(
-                record.entityNo(), first -> new RetryState(now, childHealth.nextFailureSequence(), batchSucceeded));
+                record.entityNo(), first -> new RetryState(now, childHealth.nextFailureSequence()));
         state.position = record.position();
         state.version = record.event().version();
         state.erased = record.event().erased();
         state.attempts++;
-        childHealth.failed(record.entityNo(), now);
+        childHealth.failed(record.entityNo());
         state.last = policy.stateOf(failure, state.attempts, state.countedFailures)
                 .with(Fact.OTHERS_SUCCEED, childHealth.classify(state.firstFailure) == FailureVerdict.COUNTED);
         boolean counts = PoisonRule.PROJECTION.counts(state.last);
@@ -138,10 +135,8 @@ public final class RetryTracker {
         boolean isOld = now - state.firstFailedAt >= settings.undecidedFor().toNanos();
         FailureState known = state.last
                 .with(Fact.SUCCESS_SINCE_FIRST, childHealth.hasSucceededSince(state.firstFailure))
-                .with(Fact.ALONE_IN_BATCH, childHealth.isSingleFailure() && state.batchSucceeded.getAsBoolean())
                 .with(Fact.RETRIES_BEHIND, mayBeBehind && isBacklogged(now))
                 .with(Fact.HOLDS_BARRIER, holdsBarrier)
-                .with(Fact.HAS_SCHEDULE, !policy.schedule().isEmpty())
                 .with(Fact.QUIET_TOO_LONG, noOtherTraffic && isOld);
         boolean poison = PoisonRule.PROJECTION.judge(known, settings.attempts()) == FailureVerdict.POISON;
         if (poison) {
@@ -161,17 +156,6 @@ public final class RetryTracker {
                         .limit(2)
                         .count()
                 == 2;
-    }
-
-    /**
-     * Returns whether the failures of a child that has nothing else to deliver point to the events. That is so if a single
-     * entity fails in the whole child, or if the same few have failed for {@code undecidedFor}, none with a network error
-     * or a timeout.
-     */
-    public synchronized boolean rulesOutOutage(long now) {
-        return childHealth.isSingleFailure()
-                || (childHealth.isConfinedFor(settings.undecidedFor().toNanos(), now)
-                        && failing.values().stream().noneMatch(state -> state.last.has(Fact.TRANSIENT)));
     }
 
     /**

@@ -85,7 +85,7 @@ final class FilterRetryState {
         return new Block(
                 instance,
                 record.entityNo(),
-                retryTracker.failed(record, failure, now, () -> false),
+                retryTracker.failed(record, failure, now),
                 false,
                 FailurePolicy.describe(failure));
     }
@@ -93,7 +93,7 @@ final class FilterRetryState {
     /** Records a failed retry of an undecided event, and parks the entity if it is poison. */
     Block failedAgain(long instance, LogRecord record, Outcome failure, long begun, long now) {
         pausedUntil = now + PAUSE_FACTOR * (now - begun);
-        int attempts = retryTracker.failed(record, failure, now, () -> false);
+        int attempts = retryTracker.failed(record, failure, now);
         boolean isPoison = retryTracker.takeIfPoison(record.entityNo(), now, failing.size() == 1);
         return new Block(instance, record.entityNo(), attempts, isPoison, FailurePolicy.describe(failure));
     }

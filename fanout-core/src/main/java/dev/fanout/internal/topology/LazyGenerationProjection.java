@@ -58,7 +58,6 @@ public abstract sealed class LazyGenerationProjection<P> implements BatchMethod.
         same = same.concurrency(child.concurrency())
                 .retrySchedule(child.retryIntervals().toArray(Duration[]::new))
                 .inheritRetrySchedule(child.inheritsRetrySchedule())
-                .retryTransientFailures(child.retriesTransientFailures())
                 .retryOn((Class<? extends Throwable>[]) child.retryOnTypes().toArray(Class<?>[]::new))
                 .noRetryOn((Class<? extends Throwable>[]) child.noRetryOnTypes().toArray(Class<?>[]::new));
         same = child.isTransactionPerEvent() ? same.transactionPerEvent() : same;

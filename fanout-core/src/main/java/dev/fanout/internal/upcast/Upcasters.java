@@ -224,7 +224,7 @@ public final class Upcasters {
      * Returns an event in its current form. Returns the argument itself for an erased or a current event.
      *
      * @throws UnknownRevisionException if the revision is newer than this process knows
-     * @throws CodecException if an upcaster fails or the revision is malformed, so that a retry cannot help
+     * @throws CodecException if an upcaster fails or the revision is malformed
      */
     public Event upcast(Event stored) {
         Event event = stored;

@@ -32,8 +32,9 @@ public final class ChildSubject implements FailureVerdictTest.Subject {
     public boolean failed(long entity, Outcome outcome) {
         long now = platform.nanoTime();
         LogRecord record = record(entity, entity, 1);
-        tracker.failed(record, outcome, now, () -> false);
-        boolean isTooQuiet = tracker.size() <= ChildHealth.MAX_POISON_ENTITIES && tracker.rulesOutOutage(now);
+        tracker.failed(record, outcome, now);
+        boolean isTooQuiet = tracker.size() <= ChildHealth.MAX_POISON_ENTITIES
+                && tracker.health().isSingleFailure();
         return tracker.takeIfPoison(entity, now, isTooQuiet);
     }
 

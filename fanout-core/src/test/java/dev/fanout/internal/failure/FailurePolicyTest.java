@@ -23,8 +23,7 @@ class FailurePolicyTest {
 
     private enum Fate {
         PARKED_AT_ONCE,
-        RETRIED_FOR_DAYS,
-        PARKED_AFTER_ATTEMPTS
+        RETRIED_FOR_DAYS
     }
 
     private static Fate fate(ChildSpec<?> child, Throwable failure) {
@@ -32,9 +31,8 @@ class FailurePolicyTest {
         if (policy.isPermanent(Outcome.failed(failure))) {
             return Fate.PARKED_AT_ONCE;
         }
-        return policy.isRetriedAutomatically(Outcome.failed(failure))
-                ? Fate.RETRIED_FOR_DAYS
-                : Fate.PARKED_AFTER_ATTEMPTS;
+        assertThat(policy.isRetriedAutomatically(Outcome.failed(failure))).isTrue();
+        return Fate.RETRIED_FOR_DAYS;
     }
 
     @Test
@@ -44,7 +42,7 @@ class FailurePolicyTest {
         assertThat(fate(child, new CompletionException(new NumberFormatException())))
                 .isEqualTo(Fate.RETRIED_FOR_DAYS);
         assertThat(fate(child, new CompletionException(new ConnectException()))).isEqualTo(Fate.PARKED_AT_ONCE);
-        assertThat(fate(child, new IllegalStateException())).isEqualTo(Fate.PARKED_AFTER_ATTEMPTS);
+        assertThat(fate(child, new IllegalStateException())).isEqualTo(Fate.RETRIED_FOR_DAYS);
     }
 
     @Test
@@ -68,11 +66,10 @@ class FailurePolicyTest {
     }
 
     @Test
-    void an_undecodable_payload_is_retried_only_if_a_listed_class_covers_it() {
+    void an_undecodable_payload_is_retried_unless_it_is_listed() {
         CodecException undecodable = new CodecException("truncated", new IOException());
 
-        assertThat(fate(CHILD.retryOn(IOException.class), undecodable)).isEqualTo(Fate.PARKED_AT_ONCE);
-        assertThat(fate(CHILD.retryOn(Exception.class), undecodable)).isEqualTo(Fate.RETRIED_FOR_DAYS);
+        assertThat(fate(CHILD, undecodable)).isEqualTo(Fate.RETRIED_FOR_DAYS);
         assertThat(fate(CHILD.retryOn(Exception.class).noRetryOn(CodecException.class), undecodable))
                 .isEqualTo(Fate.PARKED_AT_ONCE);
     }
@@ -87,13 +84,13 @@ class FailurePolicyTest {
     }
 
     @Test
-    void without_the_rules_only_listed_exceptions_are_retried() {
-        ChildSpec<?> child = CHILD.retryTransientFailures(false).retryOn(IllegalStateException.class);
+    void a_retried_class_does_not_suggest_an_outage() {
+        FailurePolicy policy = FailurePolicy.of(CHILD.retryOn(IllegalStateException.class), Settings.defaults());
 
-        assertThat(FailurePolicy.of(child, Settings.defaults()).retriesTransient())
+        assertThat(policy.suggestsOutage(Outcome.failed(new IllegalStateException())))
+                .isFalse();
+        assertThat(policy.suggestsOutage(Outcome.failed(new ConnectException())))
                 .isTrue();
-        assertThat(fate(child, new IllegalStateException())).isEqualTo(Fate.RETRIED_FOR_DAYS);
-        assertThat(fate(child, new ConnectException())).isEqualTo(Fate.PARKED_AFTER_ATTEMPTS);
     }
 
     @Test
@@ -136,7 +133,7 @@ class FailurePolicyTest {
         assertThat(FailureText.statusLine(stored)).isEqualTo(failure + " [transient: class name contains Unavailable]");
         assertThat(FailurePolicy.of(CHILD.retryOn(Exception.class), Settings.defaults())
                         .explain(Outcome.failed(failure)))
-                .endsWith("rule: retryOn Exception");
+                .endsWith("rule: class name contains Unavailable");
         assertThat(FailurePolicy.of(CHILD.noRetryOn(Exception.class), Settings.defaults())
                         .explain(Outcome.failed(failure)))
                 .doesNotContain("Transient by rule");

@@ -36,14 +36,14 @@ class RetryTrackerTest {
     @Test
     void the_next_wake_up_ignores_entities_whose_backoff_has_already_ended() {
         long now = Duration.ofSeconds(10).toNanos();
-        retryTracker.failed(record(9, 7, 1), Outcome.failed(new IOException("down")), 0, () -> false);
-        retryTracker.failed(record(0, 8, 1), Outcome.failed(new IOException("down")), now, () -> false);
+        retryTracker.failed(record(9, 7, 1), Outcome.failed(new IOException("down")), 0);
+        retryTracker.failed(record(0, 8, 1), Outcome.failed(new IOException("down")), now);
 
         assertThat(retryTracker.nextRetryIn(now).orElseThrow()).isPositive();
     }
 
     private WeakReference<LogRecord> failed(LogRecord record) {
-        retryTracker.failed(record, Outcome.failed(new IOException("down")), 0, () -> false);
+        retryTracker.failed(record, Outcome.failed(new IOException("down")), 0);
         return new WeakReference<>(record);
     }
 }

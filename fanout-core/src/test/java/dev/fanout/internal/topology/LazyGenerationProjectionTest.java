@@ -38,7 +38,6 @@ class LazyGenerationProjectionTest {
                         plain,
                         plain.retrySchedule(Duration.ofMinutes(5)),
                         plain.inheritRetrySchedule(false),
-                        plain.retryTransientFailures(false),
                         plain.retryOn(IOException.class),
                         plain.noRetryOn(IOException.class)))
                 .allSatisfy(child -> assertThat(FailurePolicy.of(LazyGenerationProjection.of(child, 1), settings))

@@ -292,8 +292,8 @@ public final class KafkaProjectionRunner implements AutoCloseable {
          * <p>A record is copied at once if it cannot be decoded or the outcome is {@link Outcome#park}. An event that
          * has failed {@link Settings#attempts()} times is copied only if it fails again right after the projection has
          * applied a later event of another entity in the partition. An {@link OutageException}, {@link
-         * Outcome#retry} and {@link Outcome#unknown} never cause a copy. A {@linkplain dev.fanout.FailureKind#LIKELY_OUTAGE
-         * transient failure} causes one only if {@link Settings#retryTransientFailures()} is off.
+         * Outcome#retry} and {@link Outcome#unknown} never cause a copy, nor does a {@linkplain
+         * dev.fanout.FailureKind#LIKELY_OUTAGE transient failure}.
          *
          * @param name an existing topic; by default there is none, and such a record blocks its partition
          * @return this builder
@@ -334,7 +334,7 @@ public final class KafkaProjectionRunner implements AutoCloseable {
 
         /**
          * Sets retries and batch sizes. The runner reads only {@code retryBackoff}, {@code retryBackoffCap}, {@code
-         * attempts}, {@code retryTransientFailures}, {@code handlerTimeout}, {@code slabRecords}
+         * attempts}, {@code handlerTimeout}, {@code slabRecords}
          * and {@code slabBytes}.
          *
          * @param value the settings; the default is {@link Settings#defaults()}

@@ -128,11 +128,10 @@ class PartitionWorkerTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void without_transient_retries_a_record_that_always_gets_a_504_is_dead_lettered(boolean batches) {
-        settings = settings.retryTransientFailures(false);
+    void a_record_that_always_fails_without_a_sign_of_an_outage_is_dead_lettered(boolean batches) {
         Function<List<Event>, List<Outcome>> write = batch -> {
             if (batch.stream().anyMatch(event -> label(event).equals("c1"))) {
-                throw new ResponseException();
+                throw new IllegalStateException("status 500");
             }
             return batch.stream().map(this::apply).toList();
         };
@@ -148,9 +147,8 @@ class PartitionWorkerTest {
     }
 
     @Test
-    void without_transient_retries_an_outage_of_all_entities_dead_letters_nothing() {
-        settings = settings.retryTransientFailures(false);
-        start(event -> broken.get() ? count(Outcome.failed(new ConnectException())) : apply(event));
+    void an_unrecognized_outage_of_all_entities_dead_letters_nothing() {
+        start(event -> broken.get() ? count(Outcome.failed(new IllegalStateException("status 500"))) : apply(event));
         add(event("a", 1), event("b", 1), event("c", 1));
 
         until(() -> calls.get() > 20);

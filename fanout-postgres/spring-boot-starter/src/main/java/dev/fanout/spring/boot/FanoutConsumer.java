@@ -99,15 +99,7 @@ public @interface FanoutConsumer {
     String retrySchedule() default "";
 
     /**
-     * Whether network errors and timeouts are retried for about three days if there is no retry schedule. Turning it off requires {@link #stream()}.
-     *
-     * @return false to leave such events to an operator once they have used up their attempts
-     * @see dev.fanout.ChildSpec#retryTransientFailures
-     */
-    boolean retryTransientFailures() default true;
-
-    /**
-     * The exceptions to retry for about three days, like transient failures. Requires {@link #stream()}.
+     * The exceptions to retry although {@link #noRetryOn} covers them. Requires {@link #stream()}.
      *
      * @return classes that match an exception or any of its causes
      * @see dev.fanout.ChildSpec#retryOn

@@ -120,15 +120,27 @@ public @interface FanoutProjection {
     String retrySchedule() default "";
 
     /**
-     * Whether network errors and timeouts are retried for about three days if there is no retry schedule.
+     * The number of failed calls after which an event goes to the {@link #fallback}, or stays parked if there is none.
+     * Restarts do not change the count. Each call then has one event.
      *
-     * @return false to leave such events to an operator once they have used up their attempts
-     * @see dev.fanout.ChildSpec#retryTransientFailures
+     * @return 1 to 50; empty to retry every failure for about three days
+     * @see dev.fanout.ChildSpec#maxAttempts(int)
+     * @since 0.13.0
      */
-    boolean retryTransientFailures() default true;
+    String maxAttempts() default "";
 
     /**
-     * The exceptions to retry for about three days, like transient failures.
+     * The method of this bean that handles an event after its {@link #maxAttempts}, as {@link FanoutHandler#fallback()} does.
+     * It returns {@code void}, and takes the parameters of the method that failed and then a {@code String}, the summary of the
+     * last failure. Declare an overload for each {@link OnEvent} method, or for the interface's {@code apply} of one event.
+     *
+     * @return the method's name, without placeholders; empty for none
+     * @since 0.13.0
+     */
+    String fallback() default "";
+
+    /**
+     * The exceptions to retry although {@link #noRetryOn} covers them.
      *
      * @return classes that match an exception or any of its causes
      * @see dev.fanout.ChildSpec#retryOn

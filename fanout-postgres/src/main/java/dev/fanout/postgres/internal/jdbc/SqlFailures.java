@@ -3,6 +3,7 @@ package dev.fanout.postgres.internal.jdbc;
 
 import dev.fanout.FanoutException;
 import dev.fanout.StoreUnavailableException;
+import dev.fanout.internal.bridge.SqlState;
 import dev.fanout.internal.store.UnreadableException;
 import dev.fanout.postgres.SqlFailedException;
 import java.sql.SQLException;
@@ -13,9 +14,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Classifies and translates driver exceptions, by SQLState where possible. */
 public final class SqlFailures {
-
-    /** admin_shutdown, crash_shutdown, cannot_connect_now, idle_session_timeout. */
-    private static final Set<String> SERVER_SHUTDOWN = Set.of("57P01", "57P02", "57P03", "57P05");
 
     /** idle_in_transaction_session_timeout, transaction_timeout: both end the session. */
     private static final Set<String> SESSION_ENDED = Set.of("25P03", "25P04");
@@ -83,12 +81,8 @@ public final class SqlFailures {
      * Returns whether the failure is transient: the database is unreachable, out of resources, or the connection broke.
      */
     public static boolean unavailable(SQLException failure) {
-        String state = state(failure);
         return failure instanceof SQLTransientConnectionException
-                || (state.startsWith("08") && !unreadable(failure))
-                || (state.startsWith("53") && !unreadable(failure))
-                || SERVER_SHUTDOWN.contains(state)
-                || SESSION_ENDED.contains(state);
+                || (SqlState.of(state(failure)) == SqlState.UNAVAILABLE && !unreadable(failure));
     }
 
     /**

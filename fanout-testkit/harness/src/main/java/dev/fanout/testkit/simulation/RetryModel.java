@@ -47,13 +47,10 @@ final class RetryModel {
      * @param exact false if the store may have restarted the schedule between two polls
      */
     record Failure(List<?> key, String cause, Instant at, boolean exact) {
-        boolean isTransient() {
-            return cause.startsWith("java.net.ConnectException");
-        }
-
         /** Other causes are the engine's own, such as that of an erased event. */
         boolean isRetryable() {
             return cause.contains("java.lang.Illegal")
+                    || cause.startsWith("java.net.ConnectException")
                     || cause.equals("simulated failure")
                     || cause.equals("its lease was over");
         }
@@ -173,7 +170,7 @@ final class RetryModel {
                         call,
                         () -> parked(store, call.argument(0)),
                         schedule,
-                        failure -> failure.isTransient() && retries.getOrDefault(failure.key(), 0) < schedule.size());
+                        failure -> failure.isRetryable() && retries.getOrDefault(failure.key(), 0) < schedule.size());
             }
             case "retryDead" -> checked(call, () -> dead(store), SCHEDULE, Failure::isRetryable);
             case "takeDueInstanceEntities" ->

@@ -20,8 +20,8 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Gives most queues and about half of the other children a retry schedule. The rest retry only network errors, which some
- * entities meet. An operator meanwhile requeues up to a time, and
+ * Gives most queues and about half of the other children a retry schedule. The rest follow the default one. Some
+ * entities meet network errors. An operator meanwhile requeues up to a time, and
  * discards reviewed events. Whatever has failed when the faults stop must be retried, and must be listed until it succeeds.
  */
 final class RetryScheduleWorkload implements FeatureWorkload {
@@ -131,15 +131,11 @@ final class RetryScheduleWorkload implements FeatureWorkload {
     private void awaitRetries(Instant stoppedAt) {
         Storage<?> store = api().store();
         List<RetryModel.Failure> failures = new ArrayList<>(model.dead(store));
-        if (hasSchedule(Child.QUEUE)) {
-            failures.addAll(model.parkedForInstances(store));
-        } else {
-            failures.removeIf(dead -> !dead.isTransient());
-        }
+        // Without a schedule, an item is dead only after its last retry.
+        failures.removeIf(dead -> !hasSchedule(Child.QUEUE));
+        failures.addAll(model.parkedForInstances(store));
         for (AttachmentModel attached : context.model().current()) {
-            model.parked(store, attached.attachment).stream()
-                    .filter(failure -> hasSchedule(attached.child) || failure.isTransient())
-                    .forEach(failures::add);
+            failures.addAll(model.parked(store, attached.attachment));
         }
         unretried = failures.stream()
                 .filter(failure -> failure.isRetryable() && failure.at().isBefore(stoppedAt))

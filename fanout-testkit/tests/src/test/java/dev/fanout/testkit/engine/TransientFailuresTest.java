@@ -218,11 +218,9 @@ class TransientFailuresTest extends VirtualScene {
     }
 
     @ParameterizedTest
-    @CsvSource({"PLAIN,child", "CONSUMER,child", "PLAIN,process", "CONSUMER,process", "PLAIN,bug", "CONSUMER,bug"})
-    void other_failures_and_children_that_opt_out_wait_for_an_operator(Handler handler, String reason) {
-        options = child -> child.retryTransientFailures(!reason.equals("child"));
-        settings = settings.retryTransientFailures(!reason.equals("process"));
-        failure = reason.equals("bug") ? new IllegalStateException("bug") : failure;
+    @EnumSource
+    void a_rejected_event_waits_for_an_operator(Handler handler) {
+        options = child -> child.noRetryOn(ConnectException.class);
         start(handler);
         append(fanout, "mail");
         otherTraffic(60, SECOND);
@@ -253,7 +251,7 @@ class TransientFailuresTest extends VirtualScene {
     }
 
     @Test
-    void another_exception_during_the_retries_ends_them_only_if_it_persists() {
+    void another_exception_during_the_retries_does_not_end_them() {
         start(Handler.PLAIN);
         append(fanout, "mail-a", "mail-b");
         otherTraffic(20, SECOND);
@@ -263,13 +261,12 @@ class TransientFailuresTest extends VirtualScene {
         time.pass(Duration.ofMinutes(4));
         recover(Duration.ofMinutes(3));
 
-        assertThat(mails()).containsExactly("mail-a/1");
+        assertThat(mails()).containsExactly("mail-a/1", "mail-b/1");
     }
 
-    @ParameterizedTest
-    @CsvSource({"true", "false"})
-    void a_rolling_deploy_retries_the_waiting_entities_of_a_child_with_a_list(boolean listed) {
-        options = child -> listed ? child.retryOn(Exception.class) : child;
+    @Test
+    void a_rolling_deploy_retries_the_waiting_entities() {
+        failure = new IllegalStateException("bug");
         start(Handler.PLAIN);
         append(fanout, "mail");
         otherTraffic(20, SECOND);
@@ -281,7 +278,7 @@ class TransientFailuresTest extends VirtualScene {
 
         old.close();
         time.pass(MINUTE);
-        assertThat(mails()).hasSize(listed ? 1 : 0);
+        assertThat(mails()).hasSize(1);
     }
 
     @Test

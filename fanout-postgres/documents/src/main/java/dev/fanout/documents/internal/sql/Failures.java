@@ -5,12 +5,12 @@ import dev.fanout.ClosedException;
 import dev.fanout.FanoutException;
 import dev.fanout.OutageException;
 import dev.fanout.StoreUnavailableException;
+import dev.fanout.internal.bridge.SqlState;
 import dev.fanout.internal.store.StoredCauses;
 import java.sql.SQLException;
 import java.sql.SQLTransientException;
 import java.util.List;
 import java.util.Objects;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.postgresql.util.PSQLException;
 import org.postgresql.util.ServerErrorMessage;
@@ -21,34 +21,37 @@ public final class Failures {
     /** The SQLSTATE of a missing privilege, and of a read that row-level security would filter. */
     public static final String DENIED = "42501";
 
-    /** SQLSTATE classes of the connection, the transaction or the server. A later attempt can succeed. */
-    private static final Set<String> TRANSIENT = Set.of("08", "25", "40", "53", "55", "57", "58");
-
-    /** SQLSTATE classes of the statement itself, such as a missing column or privilege. */
-    private static final Set<String> STATEMENT = Set.of("0A", "28", "3F", "42");
-
     private static final int MAX_DEPTH = 20;
     private static final int MAX_LENGTH = 500;
 
     private Failures() {}
 
+    /** Returns whether a later attempt can succeed, as after a failure of the connection, the transaction or the server. */
     public static boolean isTransient(Throwable failure) {
+        SqlState state = state(failure);
         return find(failure, OutageException.class) != null
                 || find(failure, StoreUnavailableException.class) != null
                 || find(failure, ClosedException.class) != null
                 || find(failure, InterruptedException.class) != null
                 || find(failure, SQLTransientException.class) != null
-                || TRANSIENT.contains(stateClass(failure));
+                || state.isTransient()
+                || state == SqlState.SERVER
+                || state == SqlState.TRANSACTION;
     }
 
     /** Returns whether other documents would fail in the same way. */
     public static boolean isGeneral(Throwable failure) {
-        return isTransient(failure) || STATEMENT.contains(stateClass(failure));
+        return isTransient(failure) || state(failure) == SqlState.SETUP || state(failure) == SqlState.UNSUPPORTED;
+    }
+
+    private static SqlState state(Throwable failure) {
+        SQLException sql = find(failure, SQLException.class);
+        return SqlState.of(sql == null ? null : sql.getSQLState());
     }
 
     /** Returns whether a statement was cancelled, as by {@code statement_timeout}. */
     public static boolean isTimeout(Throwable failure) {
-        return hasState(failure, "57014");
+        return state(failure) == SqlState.CANCELED;
     }
 
     /** Returns whether a statement ran out of memory or exceeded {@code temp_file_limit}, which one document can cause. */

@@ -51,7 +51,6 @@ import org.springframework.util.unit.DataSize;
  * @param undecidedFor Time for which a failing event is retried when no other event shows that the projection works.
  * @param retrySchedule Intervals at which every child without a schedule of its own requeues its parked entities and dead
  *     items. The last one repeats.
- * @param retryTransientFailures Whether children without a retry schedule retry network errors and timeouts for about three days.
  * @param streamRetention Time for which the log keeps events that every child has read, unless the stream sets its own.
  * @param retentionFloor Shortest retention that a stream may declare. Lower it only in tests.
  * @param historyRetention Age at which events that no projection needs for a rebuild are pruned from the history. Zero turns
@@ -95,7 +94,6 @@ public record FanoutProperties(
         @DefaultValue("5") int attempts,
         @DefaultValue("15m") Duration undecidedFor,
         @DefaultValue List<Duration> retrySchedule,
-        @DefaultValue("true") boolean retryTransientFailures,
         @DefaultValue("7d") Duration streamRetention,
         @DefaultValue("1h") Duration retentionFloor,
         @DefaultValue("0s") Duration historyRetention,

@@ -115,7 +115,6 @@ public final class PropertyMapping {
                 .set("undecided-for", from.undecidedFor(), Settings::undecidedFor)
                 .set("retry-schedule", from.retrySchedule(), Settings::retrySchedule)
                 .set("pool-limiter", from.poolLimiter(), Settings::poolLimiter)
-                .set("retry-transient-failures", from.retryTransientFailures(), Settings::retryTransientFailures)
                 .set("stream-retention", from.streamRetention(), Settings::streamRetention)
                 .set("retention-floor", from.retentionFloor(), Settings::retentionFloor)
                 .set("history-retention", from.historyRetention(), Settings::historyRetention)

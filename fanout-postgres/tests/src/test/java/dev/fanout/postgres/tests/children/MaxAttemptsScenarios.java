@@ -191,7 +191,7 @@ abstract class MaxAttemptsScenarios<T> extends MaxAttemptsFixture<T> {
     @Test
     void without_a_schedule_any_exception_is_retried_after_five_seconds_which_no_fallback_shortens() throws Exception {
         handler = event -> event.entity().id().equals("8") && callsOf(event) == 2 ? Outcome.park("no") : decline(event);
-        start(withFallback(false, 2).retryTransientFailures(false));
+        start(withFallback(false, 2));
         append("7", "8");
         awaitParked("7", 1);
         awaitParked("8", 1);

@@ -6,6 +6,7 @@ import dev.fanout.CodecException;
 import dev.fanout.FanoutException;
 import dev.fanout.StoreUnavailableException;
 import dev.fanout.VersionConflictException;
+import dev.fanout.internal.bridge.SqlState;
 import java.sql.SQLException;
 import java.util.Objects;
 import org.springframework.dao.CannotAcquireLockException;
@@ -42,13 +43,13 @@ final class AppendExceptions {
     }
 
     static DataAccessException translate(String message, SQLException failure) {
-        return switch (String.valueOf(failure.getSQLState())) {
-            // serialization_failure, deadlock_detected, lock_not_available
-            case "40001", "40P01", "55P03" -> new CannotAcquireLockException(message, failure);
-            // query_canceled
-            case "57014" -> new QueryTimeoutException(message, failure);
-            // insufficient_privilege
-            case "42501" -> new PermissionDeniedDataAccessException(message, failure);
+        // insufficient_privilege
+        if ("42501".equals(failure.getSQLState())) {
+            return new PermissionDeniedDataAccessException(message, failure);
+        }
+        return switch (SqlState.of(failure.getSQLState())) {
+            case CONFLICT -> new CannotAcquireLockException(message, failure);
+            case CANCELED -> new QueryTimeoutException(message, failure);
             default ->
                 Objects.requireNonNullElseGet(
                         STANDARD.translate(message, null, failure),

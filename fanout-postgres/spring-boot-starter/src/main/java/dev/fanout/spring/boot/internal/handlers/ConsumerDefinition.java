@@ -109,8 +109,7 @@ record ConsumerDefinition(
                 .retryOn(annotation.retryOn())
                 .noRetryOn(annotation.noRetryOn())
                 .backOffByInstance(annotation.backOffByInstance())
-                .child()
-                .retryTransientFailures(annotation.retryTransientFailures());
+                .child();
         String attribute = differentQueueAttribute(queue, named.child());
         if (queue.stream() == null && attribute != null) {
             throw bean.refused(attribute + " belongs to the queue's declaration; set stream to declare the queue,"
@@ -193,9 +192,6 @@ record ConsumerDefinition(
         if (!one.retryIntervals().equals(other.retryIntervals())
                 || one.inheritsRetrySchedule() != other.inheritsRetrySchedule()) {
             return "retrySchedule";
-        }
-        if (one.retriesTransientFailures() != other.retriesTransientFailures()) {
-            return "retryTransientFailures";
         }
         if (one.dropsBehind() != other.dropsBehind()) {
             return "dropBehind";

@@ -212,12 +212,20 @@ final class EventRoutes {
 
     /** Calls the most specific handler. A queue can hold items of other types; these are skipped. */
     Outcome handle(Object instance, Event event, @Nullable Object context) throws Exception {
+        InvocableMethod handler = handlerOf(event.type());
+        return handler == null
+                ? Outcome.skip("no @OnEvent method handles the type " + event.type())
+                : handler.handle(instance, event, context);
+    }
+
+    @Nullable
+    InvocableMethod handlerOf(String type) {
         for (Route route : routes) {
-            if (route.types().passesType(event.type())) {
-                return route.handler().handle(instance, event, context);
+            if (route.types().passesType(type)) {
+                return route.handler();
             }
         }
-        return Outcome.skip("no @OnEvent method handles the type " + event.type());
+        return null;
     }
 
     List<InvocableMethod> handlers() {

@@ -38,8 +38,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.DisposableBean;
 import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
@@ -52,8 +50,6 @@ import org.springframework.core.io.ResourceLoader;
  */
 public final class HandlerRegistry
         implements FanoutCustomizer, TransactionalHandlers, SmartInitializingSingleton, DisposableBean {
-
-    private static final Logger LOG = LoggerFactory.getLogger(HandlerRegistry.class);
 
     private final ConfigurableListableBeanFactory factory;
     private final PropertyResolver properties;
@@ -303,10 +299,9 @@ public final class HandlerRegistry
         consumers.stream()
                 .filter(consumer -> consumer.queue().stream() != null)
                 .forEach(consumer -> requireDeclared(consumer.bean()));
-        projections.forEach(projection -> projection.projection().target());
+        projections.forEach(ProjectionDefinition::resolve);
         if (!factory.getBean(FanoutProperties.class).appendOnly()) {
             checkManagers();
-            warnOfIgnoredRetrySetting();
         }
         beans.stream().filter(bean -> bean.type() == Audit.class).forEach(this::requireDeclared);
         if (audits != null) {
@@ -331,23 +326,6 @@ public final class HandlerRegistry
             consumer.methods().handlers().stream()
                     .flatMap(handler -> MethodTransaction.of(consumer.bean(), handler.method()).stream())
                     .forEach(MethodTransaction::refuseReactiveManager);
-        }
-    }
-
-    private void warnOfIgnoredRetrySetting() {
-        if (factory.getBean(FanoutProperties.class).retryTransientFailures()) {
-            return;
-        }
-        List<String> unlimited = handlers.stream()
-                .filter(handler -> handler.maxAttempts().isEmpty())
-                .map(HandlerDefinition::name)
-                .toList();
-        if (!unlimited.isEmpty()) {
-            LOG.warn(
-                    "fanout.retry-transient-failures=false has no effect on a @FanoutHandler, so the handlers {} still retry"
-                            + " every exception that noRetryOn does not list. To limit a handler's calls, set its attribute"
-                            + " maxAttempts, as in maxAttempts = \"3\"",
-                    unlimited);
         }
     }
 

@@ -10,10 +10,12 @@ import dev.fanout.spring.boot.FanoutProjection;
 import dev.fanout.spring.boot.internal.handlers.InvocableMethod.Role;
 import dev.fanout.spring.boot.internal.sinks.ConfiguredSink;
 import java.sql.Connection;
+import java.util.stream.Stream;
 import org.springframework.core.ResolvableType;
 
 /** Translates a {@link FanoutProjection} annotation into the declaration of a child. */
-record ProjectionDefinition(DeclaredBean bean, ChildSpec<Connection> child, BeanProjection projection) {
+record ProjectionDefinition(
+        DeclaredBean bean, ChildSpec<Connection> child, BeanProjection projection, ProjectionFallback fallback) {
 
     static ProjectionDefinition of(DeclaredBean bean, FanoutProjection annotation) {
         Role role = role(bean, annotation);
@@ -21,26 +23,32 @@ record ProjectionDefinition(DeclaredBean bean, ChildSpec<Connection> child, Bean
         ChildSpec<Connection> child = options(bean, annotation, methods);
         boolean rebuildsInPlace = methods.canReset() && !Generations.class.isAssignableFrom(bean.type());
         SkippedErasures erasures = new SkippedErasures(bean, methods, child.name(), rebuildsInPlace);
+        ProjectionFallback fallback = ProjectionFallback.of(bean, role, methods, annotation.fallback());
+        Stream<MethodTransaction> transactions = ProjectionTarget.receivers(bean.type(), role, methods)
+                .flatMap(method -> MethodTransaction.of(bean, method).stream());
         ManagerCheck managers = new ManagerCheck(
                 child.name(),
-                ProjectionTarget.receivers(bean.type(), role, methods)
-                        .flatMap(method -> MethodTransaction.of(bean, method).stream())
-                        .toList());
+                Stream.concat(transactions, fallback.transactions()).toList());
         BeanProjection projection =
                 BeanProjection.of(new BeanProjection.Declared(bean, role, methods, erasures, managers));
+        if (!annotation.fallback().isEmpty()) {
+            child = role == Role.TRANSACTIONAL
+                    ? child.fallback((event, cause, tx) -> fallback.call(projection.delegate(), event, cause, tx))
+                    : child.fallback((event, cause) -> fallback.call(projection.delegate(), event, cause, null));
+        }
         if (role != Role.TRANSACTIONAL) {
             if (annotation.transactionPerEvent()) {
                 throw bean.refused("transactionPerEvent needs a transactional projection; set transactional = true,"
                         + " or remove transactionPerEvent");
             }
             child = annotation.selfGated() ? child.selfGated(projection) : child.projection(projection);
-            return new ProjectionDefinition(bean, child, projection);
+            return new ProjectionDefinition(bean, child, projection, fallback);
         }
         if (annotation.selfGated()) {
             throw bean.refused(
                     "selfGated is for external stores, but the projection is transactional; remove selfGated");
         }
-        return new ProjectionDefinition(bean, child.transactional(projection), projection);
+        return new ProjectionDefinition(bean, child.transactional(projection), projection, fallback);
     }
 
     /** Returns whether the projection is a read model. A {@code reset()} method does not tell, because a broker's sink has one too. */
@@ -48,6 +56,11 @@ record ProjectionDefinition(DeclaredBean bean, ChildSpec<Connection> child, Bean
         ConfiguredSink sink = bean.sink();
         return (projection.methods().canReset() || Generations.class.isAssignableFrom(bean.type()))
                 && (sink == null || !sink.declaresStart());
+    }
+
+    /** Obtains and checks the bean. */
+    void resolve() {
+        fallback.check(projection.delegate());
     }
 
     void checkManagers() {
@@ -76,6 +89,7 @@ record ProjectionDefinition(DeclaredBean bean, ChildSpec<Connection> child, Bean
                 .delay(annotation.delay())
                 .dropBehind(annotation.dropBehind())
                 .retrySchedule(annotation.retrySchedule())
+                .maxAttempts(annotation.maxAttempts())
                 .retryOn(annotation.retryOn())
                 .noRetryOn(annotation.noRetryOn())
                 .concurrency(annotation.concurrency())
@@ -86,8 +100,7 @@ record ProjectionDefinition(DeclaredBean bean, ChildSpec<Connection> child, Bean
                 .transactionPerEvent(annotation.transactionPerEvent())
                 .strictOrder(annotation.strictOrder())
                 .joins(annotation.joins())
-                .child()
-                .retryTransientFailures(annotation.retryTransientFailures());
+                .child();
         Filter filter = bean.attribute("filter", annotation.filter(), methods::filter);
         child = filter.equals(Filter.anyType()) ? child : child.filter(filter);
         return annotation.latestOnly() ? child.latestOnly() : child;

@@ -166,7 +166,6 @@ class AnnotatedProjectionTest {
                 filterFunction = "all",
                 delay = "${delay}",
                 retrySchedule = "${delay}, 1h",
-                retryTransientFailures = false,
                 retryOn = Exception.class,
                 noRetryOn = ArithmeticException.class,
                 concurrency = "${threads}",
@@ -200,7 +199,6 @@ class AnnotatedProjectionTest {
                     assertThat(child.filterFunction()).isEqualTo("all");
                     assertThat(child.delay()).isEqualTo(Duration.ofMinutes(2));
                     assertThat(child.retryIntervals()).containsExactly(Duration.ofMinutes(2), Duration.ofHours(1));
-                    assertThat(child.retriesTransientFailures()).isFalse();
                     assertThat(child.concurrency()).isEqualTo(4);
                     assertThat(child.isLatestOnly()).isTrue();
                     assertThat(child.isFromBeginning()).isTrue();

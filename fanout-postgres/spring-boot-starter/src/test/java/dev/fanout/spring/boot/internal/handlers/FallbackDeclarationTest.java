@@ -9,6 +9,8 @@ import dev.fanout.spring.boot.FanoutHandler;
 import dev.fanout.spring.boot.autoconfigure.FanoutTransactionAutoConfiguration;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
+import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -22,8 +24,8 @@ import org.springframework.aot.hint.RuntimeHints;
 import org.springframework.aot.hint.annotation.ReflectiveRuntimeHintsRegistrar;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
-import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.springframework.core.env.SystemEnvironmentPropertySource;
 import org.springframework.scheduling.annotation.Async;
 import org.springframework.transaction.annotation.EnableTransactionManagement;
 import org.springframework.transaction.annotation.Isolation;
@@ -35,8 +37,6 @@ import org.springframework.transaction.annotation.Transactional;
 @Tag("long")
 @ExtendWith(OutputCaptureExtension.class)
 class FallbackDeclarationTest {
-
-    private static final String NO_EFFECT = "fanout.retry-transient-failures=false has no effect";
 
     @FanoutEvent(type = "order.placed", entity = "order", id = "id")
     record Placed(String id) {}
@@ -164,25 +164,17 @@ class FallbackDeclarationTest {
     }
 
     @Test
-    void one_warning_lists_the_handlers_that_ignore_the_retry_property(CapturedOutput output) {
-        application(Mails.class)
-                .withUserConfiguration(Valid.class)
-                .withPropertyValues("fanout.retry-transient-failures=false")
-                .run(context -> assertThat(context).hasNotFailed());
-
-        assertThat(output.getAll())
-                .containsOnlyOnce(NO_EFFECT)
-                .contains("the handlers [confirmation, receipt]", "set its attribute maxAttempts");
-    }
-
-    @Test
-    void there_is_no_warning_without_the_property_or_with_a_limit_on_each_handler(CapturedOutput output) {
-        application(Mails.class).run(context -> assertThat(context).hasNotFailed());
-        application(Mails.class)
-                .withPropertyValues("fanout.retry-transient-failures=false", "mails=1")
-                .run(context -> assertThat(context).hasNotFailed());
-
-        assertThat(output.getAll()).doesNotContain(NO_EFFECT);
+    void the_removed_retry_property_fails_the_start_also_as_an_environment_variable() {
+        var variables = new SystemEnvironmentPropertySource(
+                "systemEnvironment", Map.of("FANOUT_RETRYTRANSIENTFAILURES", "false"));
+        for (var runner : List.of(
+                application(Mails.class).withPropertyValues("fanout.retry-transient-failures=false"),
+                application(Mails.class)
+                        .withInitializer(context ->
+                                context.getEnvironment().getPropertySources().addFirst(variables)))) {
+            runner.run(context ->
+                    assertThat(context).getFailure().hasStackTraceContaining("set maxAttempts or noRetryOn"));
+        }
     }
 
     @Test
