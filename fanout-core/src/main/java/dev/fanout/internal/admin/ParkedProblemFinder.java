@@ -4,7 +4,6 @@ package dev.fanout.internal.admin;
 import static dev.fanout.internal.admin.ProblemText.count;
 import static dev.fanout.internal.runtime.FailureText.statusLine;
 
-import dev.fanout.ChildSpec;
 import dev.fanout.ParkedEntity;
 import dev.fanout.Status;
 import dev.fanout.Status.Problem;
@@ -69,22 +68,18 @@ final class ParkedProblemFinder {
         }
         String name = child.name();
         String cause = "the causes are listed with the parked entities";
-        String command = "parked list";
         boolean needsOperator = true;
         if (causeQueries++ < MAX_CAUSE_QUERIES) {
             List<ParkedEntity> oldest = store.parked().list(child.attachment(), 1);
             if (!oldest.isEmpty()) {
                 cause = statusLine(oldest.get(0).cause());
-            } else if (child.attachment().kind().equals(ChildSpec.Kind.QUEUE.name())) {
-                cause = "the filter of an instance fails";
-                command = "queue depths";
             } else {
                 cause = "the events are being requeued or discarded";
                 needsOperator = false;
             }
         }
         String summary = name + " has " + count(parked, "parked event");
-        String remedy = "Run `fanout " + command + " " + name + "`. Fix the cause and requeue, or discard.";
+        String remedy = "Run `fanout parked list " + name + "`. Fix the cause and requeue, or discard.";
         AttemptLimit limit = limitOf(child.attachment());
         if (limit != null && needsOperator && waitingForRetry(child.attachment()) == null) {
             needsOperator = staysParked(child.attachment());

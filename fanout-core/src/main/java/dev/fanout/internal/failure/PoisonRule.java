@@ -11,8 +11,8 @@ public enum PoisonRule {
     /** Also judges filters. */
     PROJECTION,
     /**
-     * The store counts and gives up, because items move between consumers. A failure needs a success since the last one,
-     * because the target may have gone down meanwhile.
+     * The store counts and gives up, because items move between consumers. A transient failure needs a success since the
+     * last one, because the target may have gone down meanwhile.
      */
     CONSUMER;
 
@@ -28,11 +28,14 @@ public enum PoisonRule {
     }
 
     boolean counts(FailureState state) {
-        return this == PROJECTION
-                ? state.has(Fact.OTHERS_SUCCEED)
-                : state.has(Fact.SUCCESS_SINCE_LAST)
-                        || state.has(Fact.QUIET_TOO_LONG)
-                        || (state.has(Fact.REQUEUED) && state.has(Fact.SCHEDULED));
+        if (this == PROJECTION) {
+            return state.has(Fact.OTHERS_SUCCEED);
+        }
+        boolean isTransient = state.has(Fact.TRANSIENT);
+        return state.has(Fact.SUCCESS_SINCE_LAST)
+                || state.has(Fact.QUIET_TOO_LONG)
+                || (state.has(Fact.OTHERS_SUCCEED) && !isTransient)
+                || (state.has(Fact.REQUEUED) && (!isTransient || state.has(Fact.SCHEDULED)));
     }
 
     private boolean isExhausted(FailureState state, int limit) {

@@ -25,7 +25,7 @@ public final class ChildSubject implements FailureVerdictTest.Subject {
                 new ChildHealth(),
                 settings,
                 new Backoff(platform, settings.retryBackoff(), settings.retryBackoffCap()),
-                FailurePolicy.WITHOUT_RETRIES);
+                FailurePolicy.DEFAULT);
     }
 
     @Override

@@ -4,6 +4,7 @@ package dev.fanout.internal.delivery;
 import static dev.fanout.internal.cursor.Records.record;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.fanout.ChildSpec;
 import dev.fanout.CodecException;
 import dev.fanout.Event;
 import dev.fanout.Outcome;
@@ -53,9 +54,10 @@ class DeliveryResultTest {
         Exception two = new Exception("two", one);
         one.initCause(two);
 
-        assertThat(FailurePolicy.of(null, Settings.defaults()).isPermanent(Outcome.failed(one)))
+        assertThat(FailurePolicy.of(ChildSpec.named("view").noRetryOn(CodecException.class), Settings.defaults())
+                        .isPermanent(Outcome.failed(one)))
                 .isFalse();
-        assertThat(FailurePolicy.of(null, Settings.defaults())
+        assertThat(FailurePolicy.of(ChildSpec.named("view").noRetryOn(CodecException.class), Settings.defaults())
                         .isPermanent(Outcome.failed(new Exception(new CodecException("odd", one)))))
                 .isTrue();
         assertThat(FailurePolicy.describe(Outcome.failed(one)))
@@ -64,9 +66,11 @@ class DeliveryResultTest {
 
     @Test
     void causes_that_never_end_or_fail_themselves_are_no_unreadable_payload() {
-        assertThat(FailurePolicy.of(null, Settings.defaults()).isPermanent(Outcome.failed(new Endless())))
+        assertThat(FailurePolicy.of(ChildSpec.named("view").noRetryOn(CodecException.class), Settings.defaults())
+                        .isPermanent(Outcome.failed(new Endless())))
                 .isFalse();
-        assertThat(FailurePolicy.of(null, Settings.defaults()).isPermanent(Outcome.failed(new Unspeakable())))
+        assertThat(FailurePolicy.of(ChildSpec.named("view").noRetryOn(CodecException.class), Settings.defaults())
+                        .isPermanent(Outcome.failed(new Unspeakable())))
                 .isFalse();
     }
 

@@ -20,7 +20,7 @@ class RetryTrackerTest {
             new ChildHealth(),
             Settings.defaults(),
             new Backoff(new TestPlatform(), Duration.ofSeconds(1), Duration.ofSeconds(1)),
-            FailurePolicy.WITHOUT_RETRIES);
+            FailurePolicy.DEFAULT);
 
     /** The heap grew for as long as an outage lasted. */
     @Test

@@ -24,8 +24,7 @@ public final class FilterSubject implements FailureVerdictTest.Subject {
         Backoff backoff = new Backoff(platform, settings.retryBackoff(), settings.retryBackoffCap());
         this.platform = platform;
         this.state = new FilterRetryState(
-                new RetryTracker(new ChildHealth(), settings, backoff, FailurePolicy.WITHOUT_RETRIES),
-                platform.nanoTime());
+                new RetryTracker(new ChildHealth(), settings, backoff, FailurePolicy.DEFAULT), platform.nanoTime());
     }
 
     @Override

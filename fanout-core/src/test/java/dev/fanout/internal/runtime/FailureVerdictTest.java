@@ -68,7 +68,7 @@ public class FailureVerdictTest {
             new Situation("an undecodable event", UNDECODABLE, 1, round -> true, 5, 5, 6),
             new Situation("one fails while others succeed", BUG, 1, round -> true, 5, 5, 6),
             new Situation("a network error while others succeed", REFUSED, 1, round -> true, 5, 5, 6),
-            new Situation("many fail while others succeed", BUG, 12, round -> true, 5, 5, 6),
+            new Situation("many fail while others succeed", BUG, 12, round -> true, 2, 2, 6),
             new Situation("one fails and traffic ends after one success", BUG, 1, round -> round == 1, 5, 5, 6),
             new Situation("one fails without other traffic", BUG, 1, round -> false, 16, 16, 21),
             new Situation("a network error without other traffic", REFUSED, 1, round -> false, 16, 16, 21),
@@ -76,7 +76,7 @@ public class FailureVerdictTest {
             new Situation("a few fail with network errors", REFUSED, 3, round -> false, NEVER, NEVER, NEVER),
             new Situation("a few fail with a wrapped outage", WRAPPED, 3, round -> false, NEVER, NEVER, NEVER),
             new Situation("many fail and nothing succeeds", BUG, 12, round -> false, NEVER, NEVER, NEVER),
-            new Situation("many fail until others succeed", BUG, 12, round -> round >= 30, 34, 34, 35));
+            new Situation("many fail until others succeed", BUG, 12, round -> round >= 30, 31, 31, 35));
 
     /** Drives one of the three classes as its caller in the engine does. */
     public interface Subject {

@@ -34,9 +34,6 @@ final class FlowChecker {
     private static final double RETRY_SHARE = 0.25;
     private static final int ATTEMPTS = 5;
 
-    /** The further attempts of a poison event after which nothing succeeds. */
-    private static final int QUIET_ATTEMPTS = 3;
-
     private static final List<Integer> TRANSIENT_SCHEDULE_SECONDS = List.of(5, 10, 20, 45, 45, 45, 45, 45, 45, 45);
     private static final int CALLS_IN_FIRST_MINUTE = 450;
     private static final int CALLS_IN_LATER_MINUTE = 150;
@@ -88,9 +85,7 @@ final class FlowChecker {
             if (job.role() != Role.CULPRIT) {
                 checkInnocent(job, givenUp.contains(job.entity()));
             } else if (!culprits.add(job.entity())) {
-                // A queue continues with an entity's later items once the first is dead.
-                boolean mayFollow = setup.kind() == FlowSetup.Kind.CONSUMER && !workload.isTransient();
-                checkFate(job, mayFollow || history.blamesOf(job).isEmpty(), "overtook an event that failed");
+                checkFate(job, history.blamesOf(job).isEmpty(), "overtook an event that failed");
             } else if (setup.property() == FlowProperty.BOUNDED_FATE) {
                 checkCulprit(job, givenUp.contains(job.entity()));
             }
@@ -231,16 +226,8 @@ final class FlowChecker {
                 .filter(call -> job.equals(call.failed) && !call.blames)
                 .count();
         checkFate(job, unblamed <= 4, "failed " + unblamed + " batches");
-        if (!workload.isTransient()) {
-            // An item's first failure is stored before anything can have succeeded after it, so it never counts.
-            int first = setup.kind() == FlowSetup.Kind.CONSUMER ? 1 : 0;
-            int limit = attempts + (workload.isQuiet() ? QUIET_ATTEMPTS : first + retriesWithoutEvidence(blames));
-            checkFate(job, blames.size() <= limit, "got more than " + limit + " attempts");
-            checkFate(job, givenUp, "is neither parked nor dead at " + seconds(end));
-            return;
-        }
         checkFate(job, history.callsOf(job).size() > ATTEMPTS, "was not retried after its attempts");
-        checkFate(job, !givenUp || setup.kind() != FlowSetup.Kind.CONSUMER, "is dead after a transient failure");
+        checkFate(job, !givenUp || setup.kind() != FlowSetup.Kind.CONSUMER, "is dead before its retries have ended");
         long due = blames.size() > attempts ? blames.get(ATTEMPTS - 1).start : 0;
         for (int retry = 0; attempts + retry < blames.size(); retry++) {
             due += SECOND * TRANSIENT_SCHEDULE_SECONDS.get(Math.min(retry, TRANSIENT_SCHEDULE_SECONDS.size() - 1));
@@ -249,18 +236,6 @@ final class FlowChecker {
                     blames.get(attempts + retry).start >= due,
                     "got scheduled retry " + (retry + 1) + " before " + seconds(due));
         }
-    }
-
-    /** Counts the retries that failed while nothing had succeeded since an event's first failure, as in an outage. */
-    private int retriesWithoutEvidence(List<Call> blames) {
-        return (int) blames.stream().skip(1).filter(this::mayHaveMetOutage).count();
-    }
-
-    private boolean mayHaveMetOutage(Call retry) {
-        return history.calls().stream()
-                .filter(first -> first.blames && !first.failsAgain && first.end <= retry.end)
-                .anyMatch(first -> history.calls().stream()
-                        .noneMatch(call -> call.acknowledged > 0 && call.start > first.end && call.end < retry.start));
     }
 
     private void check(boolean holds, String observation) {

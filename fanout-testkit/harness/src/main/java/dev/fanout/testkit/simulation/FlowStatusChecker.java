@@ -72,7 +72,7 @@ final class FlowStatusChecker {
         }
         boolean givenUp =
                 problem.kind().equals("parked_events") || problem.kind().equals("dead_queue_items");
-        return givenUp && workload.isTransient() && problem.severity() == Severity.ERROR
+        return givenUp && problem.severity() == Severity.ERROR
                 ? "every failed event waits for an automatic retry"
                 : null;
     }

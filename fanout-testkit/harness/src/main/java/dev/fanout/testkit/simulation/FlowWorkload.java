@@ -51,7 +51,6 @@ final class FlowWorkload {
     private int entities;
     private boolean transientFailure;
     private boolean skipsIndependent;
-    private boolean quiet;
     private long failureNanos;
     private long outageFrom = NEVER;
     private long outageUntil = NEVER;
@@ -157,11 +156,10 @@ final class FlowWorkload {
     }
 
     private String poisonEvents() {
-        quiet = setup.pools() == 1 && random.nextBoolean();
+        boolean quiet = setup.pools() == 1 && random.nextBoolean();
         entities = 20;
         if (quiet) {
-            transientFailure = false;
-            observeUntil = 3 * MINUTE;
+            observeUntil = 100 * SECOND;
             int events = pick(random, List.of(2, 2, 3, 8));
             int culprit = random.nextInt(events);
             for (int i = 0; i < events; i++) {
@@ -169,7 +167,7 @@ final class FlowWorkload {
             }
             return "one poison event, and no later traffic";
         }
-        observeUntil = transientFailure ? 100 * SECOND : 45 * SECOND;
+        observeUntil = 100 * SECOND;
         failureNanos = pick(random, List.of(0L, 0L, 100 * MILLISECOND));
         int culprits = 1 + random.nextInt(3);
         for (long at = 0; at < 40 * SECOND; at += at < 4 * SECOND ? TICK : 2 * SECOND) {
@@ -222,11 +220,6 @@ final class FlowWorkload {
 
     boolean isTransient() {
         return transientFailure;
-    }
-
-    /** Returns whether no event arrives after the one transaction that contains the culprit. */
-    boolean isQuiet() {
-        return quiet;
     }
 
     long failureNanos() {

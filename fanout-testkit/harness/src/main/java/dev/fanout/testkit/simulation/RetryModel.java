@@ -175,6 +175,10 @@ final class RetryModel {
             case "retryDead" -> checked(call, () -> dead(store), SCHEDULE, Failure::isRetryable);
             case "takeDueInstanceEntities" ->
                 checked(call, () -> parkedForInstances(store), SCHEDULE, Failure::isRetryable);
+            case "takeWaitingInstanceEntities" ->
+                call.<Boolean>argument(3)
+                        ? checked(call, () -> parkedForInstances(store), call.argument(1), failure -> false)
+                        : call.proceed();
             default -> call.proceed();
         };
     }

@@ -156,8 +156,8 @@ class FailingChildTest extends FailingScene {
     }
 
     @Test
-    void a_payload_that_the_codec_cannot_read_is_parked_at_once_and_the_rest_goes_on() {
-        start(this::plain);
+    void a_payload_that_the_codec_cannot_read_is_parked_at_once_if_that_is_declared() {
+        start(child -> plain(child).noRetryOn(CodecException.class));
         deliveries.answer(event -> {
             if (event.entity().id().equals("e1")) {
                 throw new IllegalStateException(
@@ -175,20 +175,23 @@ class FailingChildTest extends FailingScene {
 
     @Test
     void an_undecodable_payload_that_fails_a_whole_batch_parks_only_its_own_entity() {
-        start(child -> child.of("assets").fromBeginning().projection(new Projection() {
-            @Override
-            public Outcome apply(Event event) {
-                return Outcome.applied();
-            }
+        start(child -> child.of("assets")
+                .noRetryOn(CodecException.class)
+                .fromBeginning()
+                .projection(new Projection() {
+                    @Override
+                    public Outcome apply(Event event) {
+                        return Outcome.applied();
+                    }
 
-            @Override
-            public List<Outcome> apply(List<Event> batch) {
-                if (batch.stream().anyMatch(event -> event.entity().id().equals("e2"))) {
-                    throw new CodecException("not a Renamed", new IllegalArgumentException("no field"));
-                }
-                return batch.stream().map(this::apply).toList();
-            }
-        }));
+                    @Override
+                    public List<Outcome> apply(List<Event> batch) {
+                        if (batch.stream().anyMatch(event -> event.entity().id().equals("e2"))) {
+                            throw new CodecException("not a Renamed", new IllegalArgumentException("no field"));
+                        }
+                        return batch.stream().map(this::apply).toList();
+                    }
+                }));
         appendToEach(4);
         time.pass(Duration.ofMillis(100));
 

@@ -65,7 +65,7 @@ class FailingInstanceTest extends QueueScene {
             assertThat(parked.entity()).isEqualTo(BAD);
             assertThat(parked.version()).isOne();
             assertThat(parked.waiting()).isEqualTo(2);
-            assertThat(parked.attempts()).isEqualTo(Settings.defaults().attempts());
+            assertThat(parked.attempts()).isGreaterThan(Settings.defaults().attempts());
             assertThat(parked.cause()).contains("no answer for bad");
         });
         assertThat(queue.parked("other").list(9)).isEmpty();
@@ -74,16 +74,27 @@ class FailingInstanceTest extends QueueScene {
     @Test
     void what_is_parked_outlives_owner_and_log_and_is_requeued_in_order_through_the_function() {
         park();
+        broken.add("bad");
         start();
         append(BAD, "unwanted");
         change("bad", "good");
         time.pass(kept.plus(RETRIED));
         assertThat(line("a")).containsExactly("good/1", "good/2");
 
+        broken.clear();
         assertThat(queue.parked("a").requeue(BAD)).isTrue();
         time.pass(Duration.ofSeconds(1));
 
         assertThat(line("a")).containsExactly("good/1", "good/2", "bad/1", "bad/2", "bad/4");
+        assertThat(instance("a").state()).isEqualTo(State.FLOWING);
+    }
+
+    @Test
+    void what_is_parked_is_retried_in_order_without_an_operator() {
+        park();
+        time.pass(RETRIED);
+
+        assertThat(line("a")).containsExactly("good/1", "bad/1", "bad/2");
         assertThat(instance("a").state()).isEqualTo(State.FLOWING);
     }
 

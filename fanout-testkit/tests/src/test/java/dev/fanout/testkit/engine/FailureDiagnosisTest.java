@@ -46,8 +46,9 @@ class FailureDiagnosisTest extends VirtualScene {
 
     @ParameterizedTest
     @CsvSource({"true,WARNING", "false,ERROR"})
-    void a_parked_event_is_an_error_unless_it_waits_for_an_automatic_retry(boolean isTransient, Severity severity) {
-        Fanout<MemoryTransaction> node = start(isTransient ? new ConnectException() : new NullPointerException());
+    void a_parked_event_is_an_error_unless_it_waits_for_an_automatic_retry(boolean isRetried, Severity severity) {
+        Fanout<MemoryTransaction> node =
+                start(isRetried ? new NullPointerException() : new UnsupportedOperationException());
         append(node, "failing");
         for (int i = 0; i < 60; i++) {
             append(node, "healthy");
@@ -65,6 +66,7 @@ class FailureDiagnosisTest extends VirtualScene {
                 .child(
                         "mail",
                         child -> child.of("assets")
+                                .noRetryOn(UnsupportedOperationException.class)
                                 .projection(event -> event.entity().id().equals("failing")
                                         ? Outcome.failed(failure)
                                         : Outcome.applied()))

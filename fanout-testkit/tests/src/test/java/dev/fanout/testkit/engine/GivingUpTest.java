@@ -84,15 +84,6 @@ class GivingUpTest extends VirtualScene {
 
     @ParameterizedTest
     @EnumSource
-    void a_poison_event_is_given_up_once(Handler handler) {
-        start(handler, child -> child);
-        failWhileOthersSucceed(120);
-
-        assertThat(givenUp).containsExactly(Outcome.failed(failure));
-    }
-
-    @ParameterizedTest
-    @EnumSource
     void an_exception_that_is_listed_not_to_retry_is_given_up_at_once(Handler handler) {
         failure = new IllegalStateException(new ConnectException());
         start(handler, child -> child.noRetryOn(ConnectException.class).retrySchedule(SECOND));
@@ -105,8 +96,8 @@ class GivingUpTest extends VirtualScene {
 
     @ParameterizedTest
     @EnumSource
-    void an_exception_that_is_listed_to_retry_is_retried_while_others_succeed(Handler handler) {
-        start(handler, child -> child.retryOn(IllegalStateException.class));
+    void any_other_exception_is_retried_while_others_succeed(Handler handler) {
+        start(handler, child -> child);
         failWhileOthersSucceed(240);
 
         assertThat(givenUp).isEmpty();
@@ -127,7 +118,6 @@ class GivingUpTest extends VirtualScene {
 
     @Test
     void the_end_of_the_automatic_retries_gives_up_and_a_requeue_starts_them_afresh() {
-        failure = new ConnectException();
         start(Handler.PLAIN, child -> child);
         failWhileOthersSucceed(30);
         int hours = 0;

@@ -6,9 +6,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.fanout.Fanout;
 import dev.fanout.Outcome;
 import dev.fanout.Settings;
-import java.io.UncheckedIOException;
-import java.net.ConnectException;
-import java.sql.SQLException;
 import java.time.Duration;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -21,7 +18,7 @@ class QuietProjectionTest extends FailingScene {
 
     private static final Duration UNDECIDED = Settings.defaults().undecidedFor();
 
-    private RuntimeException failure = new IllegalArgumentException("no such currency");
+    private final RuntimeException failure = new IllegalArgumentException("no such currency");
 
     private void start(int partitions) {
         deliveries.answer(event -> event.entity().id().equals("good") ? Outcome.applied() : Outcome.failed(failure));
@@ -35,36 +32,16 @@ class QuietProjectionTest extends FailingScene {
     }
 
     @ParameterizedTest
-    @CsvSource({"2,1", "3,1", "3,4", "8,1", "8,4"})
-    void a_few_poison_entities_are_parked_after_undecidedFor(int entities, int partitions) {
+    @CsvSource({"2,1", "8,4"})
+    void several_failing_entities_count_as_an_outage_and_recover_by_themselves(int entities, int partitions) {
         start(partitions);
         appendToEach(entities);
-        time.pass(UNDECIDED.minusSeconds(1));
+        time.pass(UNDECIDED.multipliedBy(2));
         assertThat(parked()).isEmpty();
 
-        time.pass(Duration.ofMinutes(3));
-        assertThat(parked()).hasSize(entities);
+        deliveries.answer(event -> Outcome.applied());
+        time.pass(Duration.ofMinutes(2));
         assertThat(isDrained()).isTrue();
-    }
-
-    @ParameterizedTest
-    @CsvSource({"3,1", "3,16"})
-    void network_errors_park_nothing(int entities, int partitions) {
-        failure = new UncheckedIOException(new ConnectException("refused"));
-        start(partitions);
-        appendToEach(entities);
-        time.pass(UNDECIDED.multipliedBy(2));
-        assertThat(parked()).isEmpty();
-    }
-
-    @ParameterizedTest
-    @CsvSource({"08001,0", "57P03,0", "53300,0", "23505,3"})
-    void the_sql_state_tells_an_unreachable_database_from_a_bad_event(String state, int parked) {
-        failure = new IllegalStateException(new SQLException("refused", state));
-        start(1);
-        appendToEach(3);
-        time.pass(UNDECIDED.multipliedBy(2));
-        assertThat(parked()).hasSize(parked);
     }
 
     @Test
@@ -72,16 +49,6 @@ class QuietProjectionTest extends FailingScene {
         start(16);
         appendToEach(12);
         time.pass(UNDECIDED.multipliedBy(2));
-        assertThat(parked()).isEmpty();
-    }
-
-    @Test
-    void nothing_is_parked_while_further_entities_begin_to_fail() {
-        start(1);
-        for (int i = 0; i < 6; i++) {
-            append("e" + i);
-            time.pass(UNDECIDED.dividedBy(2));
-        }
         assertThat(parked()).isEmpty();
     }
 

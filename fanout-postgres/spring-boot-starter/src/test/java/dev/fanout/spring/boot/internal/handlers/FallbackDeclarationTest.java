@@ -2,21 +2,32 @@
 package dev.fanout.spring.boot.internal.handlers;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import com.zaxxer.hikari.HikariDataSource;
+import dev.fanout.Append;
+import dev.fanout.EntityRef;
+import dev.fanout.Event;
+import dev.fanout.Fanout;
+import dev.fanout.Outcome;
+import dev.fanout.TransactionalProjection;
 import dev.fanout.spring.boot.FanoutEvent;
 import dev.fanout.spring.boot.FanoutHandler;
+import dev.fanout.spring.boot.FanoutProjection;
+import dev.fanout.spring.boot.OnEvent;
 import dev.fanout.spring.boot.autoconfigure.FanoutTransactionAutoConfiguration;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
+import java.sql.Connection;
+import java.sql.SQLException;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -24,7 +35,6 @@ import org.springframework.aot.hint.RuntimeHints;
 import org.springframework.aot.hint.annotation.ReflectiveRuntimeHintsRegistrar;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
-import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.core.env.SystemEnvironmentPropertySource;
 import org.springframework.scheduling.annotation.Async;
 import org.springframework.transaction.annotation.EnableTransactionManagement;
@@ -32,11 +42,12 @@ import org.springframework.transaction.annotation.Isolation;
 import org.springframework.transaction.annotation.Propagation;
 import org.springframework.transaction.annotation.Transactional;
 
-/** Checks the refusals, the warning and the AOT hints that belong to {@code maxAttempts} and {@code fallback}. */
+/** Checks the calls, the refusals and the AOT hints that belong to {@code maxAttempts} and {@code fallback}. */
 @FanoutTest
 @Tag("long")
-@ExtendWith(OutputCaptureExtension.class)
 class FallbackDeclarationTest {
+
+    private static final String ORDERS = "fanout.streams.orders.entities=order";
 
     @FanoutEvent(type = "order.placed", entity = "order", id = "id")
     record Placed(String id) {}
@@ -124,6 +135,46 @@ class FallbackDeclarationTest {
         void failed(Placed order, String cause) {}
     }
 
+    @FanoutProjection(name = "charge", stream = "orders", maxAttempts = "1", fallback = "failed")
+    static class Incomplete {
+        final List<String> fallen = new CopyOnWriteArrayList<>();
+
+        @OnEvent
+        public void placed(Placed order) {
+            throw new IllegalStateException("declined");
+        }
+
+        @OnEvent
+        public void paid(Paid order, Event event) {
+            throw new IllegalStateException("refused");
+        }
+
+        public void failed(Placed order, String cause) {
+            fallen.add("placed " + order.id() + ": " + cause);
+        }
+    }
+
+    @FanoutProjection(name = "charge", stream = "orders", maxAttempts = "1", fallback = "failed")
+    static class Annotated extends Incomplete {
+        void failed(Paid order, Event event, String cause) {
+            fallen.add("paid " + order.id() + ": " + cause);
+        }
+    }
+
+    @FanoutProjection(name = "charge", stream = "orders", maxAttempts = "1", fallback = "failed")
+    static class Implementing implements TransactionalProjection<Connection> {
+        final List<String> fallen = new CopyOnWriteArrayList<>();
+
+        @Override
+        public Outcome apply(Event event, Connection tx) {
+            throw new IllegalStateException("declined");
+        }
+
+        public void failed(Event event, Connection tx, String cause) throws SQLException {
+            fallen.add(event.type() + " " + tx.getAutoCommit());
+        }
+    }
+
     private final HikariDataSource pool;
 
     FallbackDeclarationTest(TestDatabase database) {
@@ -152,6 +203,7 @@ class FallbackDeclarationTest {
                 Arguments.of(Valid.class, "limit=0", "1 to 50; correct the attribute maxAttempts"),
                 Arguments.of(Valid.class, "limit=51", "1 to 50; correct the attribute maxAttempts"),
                 Arguments.of(Valid.class, "joins=true", "maxAttempts and joins(true)"),
+                Arguments.of(Incomplete.class, ORDERS, "void failed(Paid, Event, String), which Incomplete lacks"),
                 Arguments.of(Strict.class, "", "maxAttempts and strictOrder()"));
     }
 
@@ -175,6 +227,45 @@ class FallbackDeclarationTest {
             runner.run(context ->
                     assertThat(context).getFailure().hasStackTraceContaining("set maxAttempts or noRetryOn"));
         }
+    }
+
+    @Test
+    void a_projection_falls_back_to_the_overload_of_the_method_that_failed() {
+        application(Annotated.class).withPropertyValues(ORDERS).run(context -> {
+            placeAndPay((Fanout<?>) context.getBean(Fanout.class));
+
+            await().untilAsserted(() -> assertThat(context.getBean(Annotated.class).fallen)
+                    .containsExactly(
+                            "placed 7: java.lang.IllegalStateException: declined",
+                            "paid 7: java.lang.IllegalStateException: refused"));
+        });
+    }
+
+    @Test
+    void a_projection_that_implements_the_interface_falls_back_in_the_deliverys_transaction() {
+        application(Implementing.class).withPropertyValues(ORDERS).run(context -> {
+            placeAndPay((Fanout<?>) context.getBean(Fanout.class));
+
+            await().untilAsserted(() -> assertThat(context.getBean(Implementing.class).fallen)
+                    .containsExactly("order.placed false", "order.paid false"));
+        });
+    }
+
+    private static <T> void placeAndPay(Fanout<T> fanout) throws Exception {
+        for (String type : List.of("order.placed", "order.paid")) {
+            fanout.inTransaction(tx ->
+                    fanout.append(tx, Append.to(EntityRef.of("order", "7")).event(type, new Placed("7"))));
+        }
+    }
+
+    @Test
+    void aot_processing_registers_the_fallback_of_a_projection() {
+        RuntimeHints hints = new RuntimeHints();
+        new ReflectiveRuntimeHintsRegistrar().registerRuntimeHints(hints, Annotated.class);
+
+        assertThat(Objects.requireNonNull(hints.reflection().getTypeHint(Annotated.class))
+                        .methods())
+                .anyMatch(method -> method.getName().equals("failed"));
     }
 
     @Test
