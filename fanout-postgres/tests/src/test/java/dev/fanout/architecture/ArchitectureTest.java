@@ -29,6 +29,7 @@ import dev.fanout.Store;
 import dev.fanout.internal.bridge.CallThread;
 import dev.fanout.internal.bridge.Diagnostics;
 import dev.fanout.internal.bridge.FanoutThread;
+import dev.fanout.internal.bridge.SqlState;
 import dev.fanout.internal.json.Codecs;
 import dev.fanout.internal.store.DocumentFailure;
 import dev.fanout.internal.store.DocumentOperations;
@@ -74,6 +75,15 @@ class ArchitectureTest {
     /** It needs the package-private parts of a filter, and the engine reaches it through the bridge. */
     private static final DescribedPredicate<JavaClass> FILTER_INDEX =
             nameMatching("dev\\.fanout\\.FilterIndex.*").forSubtype();
+
+    /** The one table of SQLStates, which {@code FailureKind} shares with the other modules. */
+    private static final DescribedPredicate<JavaClass> SQL_STATE = belongToAnyOf(SqlState.class);
+
+    @ArchTest
+    static final ArchRule the_table_of_sql_states_knows_no_other_class = noClasses()
+            .that(SQL_STATE)
+            .should()
+            .dependOnClassesThat(resideInAPackage("dev.fanout..").and(not(SQL_STATE)));
 
     @ArchTest
     static final ArchRule codec_reaches_the_json_package_only = noClasses()
@@ -213,7 +223,9 @@ class ArchitectureTest {
                     .and(not(belongToAnyOf(Store.class)))
                     .and(not(FILTER_INDEX)))
             .should()
-            .dependOnClassesThat(resideInAPackage("dev.fanout..").and(not(resideInAPackage("dev.fanout"))));
+            .dependOnClassesThat(resideInAPackage("dev.fanout..")
+                    .and(not(resideInAPackage("dev.fanout")))
+                    .and(not(SQL_STATE)));
 
     @ArchTest
     static final ArchRule the_engine_does_not_know_who_puts_it_together = noClasses()
@@ -347,7 +359,7 @@ class ArchitectureTest {
 
         @Override
         public SliceIdentifier getIdentifierOf(JavaClass one) {
-            return FRONT.test(one) || FILTER_INDEX.test(one)
+            return FRONT.test(one) || FILTER_INDEX.test(one) || SQL_STATE.test(one)
                     ? SliceIdentifier.ignore()
                     : SliceIdentifier.of(one.getPackageName().replace(".rollup.internal", ".rollup"));
         }
