@@ -50,7 +50,9 @@ final class Application implements AutoCloseable, Projection {
                         .heartbeatInterval(Duration.ofMillis(100)))
                 .nodeName("node-a")
                 .stream("assets", s -> s.entities("asset").partitions(2))
-                .child("search", c -> c.of("assets").projection(this))
+                .child(
+                        "search",
+                        c -> c.of("assets").noRetryOn(CodecException.class).projection(this))
                 .child("hooks", c -> c.of("assets").queue())
                 .build();
         fanout.start();

@@ -9,6 +9,7 @@ import static org.awaitility.Awaitility.await;
 import com.zaxxer.hikari.HikariDataSource;
 import dev.fanout.Append;
 import dev.fanout.ChildSpec;
+import dev.fanout.CodecException;
 import dev.fanout.EntityRef;
 import dev.fanout.EventType;
 import dev.fanout.Fanout;
@@ -267,7 +268,7 @@ class TypedEventsTest {
 
     @Test
     void json_text_in_place_of_an_object_names_the_remedy() throws Exception {
-        var fanout = start(mail(this::onPlaced));
+        var fanout = start(mail(c -> onPlaced(c).noRetryOn(CodecException.class)));
 
         append(fanout, Append.to("order", "a").event("order.placed", "\n {\"email\": \"a\"}"));
 

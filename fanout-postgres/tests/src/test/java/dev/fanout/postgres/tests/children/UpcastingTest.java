@@ -68,7 +68,8 @@ class UpcastingTest {
             .reconcileInterval(Duration.ofMillis(200))
             .pollInterval(Duration.ofMillis(200))
             .retryBackoff(Duration.ofMillis(50))
-            .retryBackoffCap(Duration.ofMillis(200));
+            .retryBackoffCap(Duration.ofMillis(200))
+            .undecidedFor(Duration.ofMillis(500));
     private static final Filter PLACED = Filter.type("order.placed");
 
     private final TestDatabase database;
@@ -193,7 +194,7 @@ class UpcastingTest {
         Projection failsForX = event ->
                 event.entity().id().equals("x") ? Outcome.failed(new IllegalStateException("down")) : view.apply(event);
         Fanout<Connection> first = start(newRelease()
-                .settings(SETTINGS.attempts(1_000))
+                .settings(SETTINGS.attempts(1_000).undecidedFor(Duration.ofMinutes(15)))
                 .child("view", c -> c.of("orders").projection(failsForX)));
         append(first, order("x").event("order.paid", new Cents(1)));
         assertThat(first.awaitApplied("view", append(first, created("a", 1)), TIMEOUT))
