@@ -379,7 +379,6 @@ public final class Dispatcher {
                     retryTracker.succeeded(slot.record.entityNo(), call.failureSequence);
                 }
                 succeeded = true;
-                slot.page.succeeded = true;
             }
             if (call.isRetry()) {
                 retryTracker.drop(slot.record.entityNo());

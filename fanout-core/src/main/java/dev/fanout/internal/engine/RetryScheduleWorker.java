@@ -17,6 +17,7 @@ import dev.fanout.internal.store.Parked.InstanceEntity;
 import dev.fanout.internal.store.Storage;
 import dev.fanout.internal.topology.ChildRegistry;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -32,13 +33,13 @@ import org.jspecify.annotations.Nullable;
  * an operator would. Every node that declares such a child polls. The store counts the retries, so the worker needs
  * neither state nor a lease.
  *
- * <p>It also requeues the entities that other children have parked for a transient failure. One query finds those children,
+ * <p>It also requeues the entities that other children have parked, on the default schedule. One query finds those children,
  * so the cost of an idle node does not depend on their number.
  *
  * <p>A retry that succeeds suggests that an outage has ended. The child's other entities then get their next retry early,
  * unless that would use up their {@link ChildSpec#maxAttempts() attempts}.
  *
- * <p>A node that takes over a partition may run a fixed handler. If the child has a {@link ChildSpec#retryOn} list, the worker
+ * <p>A node that takes over a partition may run a fixed handler. Unless the child limits its attempts, the worker
  * then retries the partition's waiting entities. Doing so at the start instead would let the old release fail them again.
  */
 final class RetryScheduleWorker implements Worker, RetryScheduler {
@@ -132,6 +133,10 @@ final class RetryScheduleWorker implements Worker, RetryScheduler {
                     !FailurePolicy.of(next.spec(), settings).schedule().isEmpty(),
                     FailurePolicy.TRANSIENT_SCHEDULE.size(),
                     FailurePolicy.STALE_AFTER);
+            if (FailurePolicy.of(next.spec(), settings).retriesTransient()) {
+                List<Duration> now = Collections.nCopies(FailurePolicy.TRANSIENT_SCHEDULE.size(), Duration.ZERO);
+                entities += retryForInstances(retries, next.attachment(), now, false, BATCH_SIZE);
+            }
             if (entities > 0) {
                 LOG.info(
                         "retrying after a takeover child={} entities={}",
@@ -154,7 +159,6 @@ final class RetryScheduleWorker implements Worker, RetryScheduler {
         Optional<Duration> shortest = policies().stream()
                 .flatMap(policy -> policy.schedule().stream())
                 .min(Comparator.naturalOrder());
-        retryTakenOver(retries);
         boolean more = false;
         for (Layout.Attachment attachment : layout.get().attachments()) {
             List<Duration> schedule =
@@ -166,9 +170,12 @@ final class RetryScheduleWorker implements Worker, RetryScheduler {
         NextStep next = more
                 ? NextStep.NOW
                 : shortest.map(RetryScheduleWorker::nextPoll).orElse(NextStep.ON_SIGNAL);
-        return policies().stream().anyMatch(FailurePolicy::retriesTransient)
+        next = policies().stream().anyMatch(FailurePolicy::retriesTransient)
                 ? next.orSooner(pollTransient(retries))
                 : next;
+        // Last, so that a due retry counts. Otherwise frequent restarts would keep the retries from ending.
+        retryTakenOver(retries);
+        return next;
     }
 
     private NextStep pollTransient(Parked retries) {
@@ -207,11 +214,24 @@ final class RetryScheduleWorker implements Worker, RetryScheduler {
     private void retryTransient(Parked retries, Layout.Attachment attachment, List<Duration> schedule) {
         int entities = schedule.isEmpty()
                 ? 0
-                : retries.retryTransient(attachment, schedule, FailurePolicy.STALE_AFTER, BATCH_SIZE);
+                : retries.retryTransient(attachment, schedule, FailurePolicy.STALE_AFTER, BATCH_SIZE)
+                        + retryForInstances(retries, attachment, schedule, true, INSTANCE_BATCH_SIZE);
         if (entities > 0) {
             LOG.info("retrying transient failures child={} entities={}", attachment.child(), entities);
             onRequested.run();
         }
+    }
+
+    /** Retries the entities that the filter functions of a queue's instances have parked, and returns their number. */
+    private int retryForInstances(
+            Parked retries, Layout.Attachment queue, List<Duration> schedule, boolean counts, int limit) {
+        if (!queue.kind().equals(ChildSpec.Kind.QUEUE.name())) {
+            return 0;
+        }
+        List<InstanceEntity> due =
+                retries.takeWaitingInstanceEntities(queue.child(), schedule, FailurePolicy.STALE_AFTER, counts, limit);
+        due.forEach(one -> store.boundedUnparking().unparkOnSchedule(queue.child(), one.instance(), one.entity()));
+        return due.size();
     }
 
     private static NextStep nextPoll(Duration interval) {

@@ -9,9 +9,11 @@ import dev.fanout.internal.runtime.NextStep;
 import dev.fanout.internal.store.Blocks.Block;
 import dev.fanout.internal.store.LogRecord;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -21,7 +23,7 @@ import java.util.stream.Stream;
  * PoisonRule#PROJECTION} independently of other instances.
  *
  * <p>States of an entity: flowing → blocked (its events are stored and retried with backoff) → flowing, or parked until
- * requeued or discarded. If the function fails for one entity after another, an outage is suspected and the whole
+ * requeued or discarded. A requeue, whether automatic or manual, allows one call. If the function fails for one entity after another, an outage is suspected and the whole
  * instance waits at its log position. Each retry then advances a few entities, in case those were poison after all.
  */
 final class FilterRetryState {
@@ -40,6 +42,10 @@ final class FilterRetryState {
     private final RetryTracker retryTracker;
     private final Set<Long> failing = new LinkedHashSet<>();
     private final Set<Long> parked = new HashSet<>();
+
+    /** The stored attempts of the entities that were parked, and get one call. */
+    private final Map<Long, Integer> requeued = new HashMap<>();
+
     private int consecutiveFailures;
     private long failingNanos;
     private int outages;
@@ -93,8 +99,9 @@ final class FilterRetryState {
     /** Records a failed retry of an undecided event, and parks the entity if it is poison. */
     Block failedAgain(long instance, LogRecord record, Outcome failure, long begun, long now) {
         pausedUntil = now + PAUSE_FACTOR * (now - begun);
-        int attempts = retryTracker.failed(record, failure, now);
-        boolean isPoison = retryTracker.takeIfPoison(record.entityNo(), now, failing.size() == 1);
+        Integer earlier = requeued.get(record.entityNo());
+        int attempts = earlier != null ? earlier + 1 : retryTracker.failed(record, failure, now);
+        boolean isPoison = earlier != null || retryTracker.takeIfPoison(record.entityNo(), now, failing.size() == 1);
         return new Block(instance, record.entityNo(), attempts, isPoison, FailurePolicy.describe(failure));
     }
 
@@ -133,12 +140,14 @@ final class FilterRetryState {
     void stored(Block block) {
         failing.remove(block.entityNo());
         (block.parked() ? parked : failing).add(block.entityNo());
+        requeued.compute(block.entityNo(), (entity, any) -> block.requeued() ? block.attempts() : null);
     }
 
     /** Removes a block that has ended. */
     void freed(long entity) {
         failing.remove(entity);
         parked.remove(entity);
+        requeued.remove(entity);
         retryTracker.drop(entity);
     }
 
@@ -146,6 +155,7 @@ final class FilterRetryState {
     void clearBlocks() {
         failing.clear();
         parked.clear();
+        requeued.clear();
     }
 
     boolean isEmpty() {

@@ -58,7 +58,7 @@ final class InstanceProblemReporter {
             warnThrottled(
                     "parked an entity for an instance, see Queue.parked(..)",
                     "queue={} partition={} instance={} parked entity={} version={} after attempts={}, since its function fails;"
-                            + " requeue or discard it by Queue.parked(..): {}",
+                            + " it is retried for three days, and Queue.parked(..) can requeue or discard it: {}",
                     queue,
                     partition,
                     instance,

@@ -22,10 +22,16 @@ public interface Blocks {
      * @param instance the instance number
      * @param entityNo the entity number
      * @param attempts how often the filter function has failed on the first undecided event
-     * @param parked whether retries have stopped
+     * @param parked whether the entity waits for a scheduled retry or an operator
      * @param cause the filter function's error
+     * @param requeued whether the entity has been parked, and is now retried; the store sets it
      */
-    record Block(long instance, long entityNo, int attempts, boolean parked, String cause) {
+    record Block(long instance, long entityNo, int attempts, boolean parked, String cause, boolean requeued) {
+
+        /** Creates a block to store. */
+        public Block(long instance, long entityNo, int attempts, boolean parked, String cause) {
+            this(instance, entityNo, attempts, parked, cause, false);
+        }
 
         /** Sanitizes and truncates the cause for storage. */
         public Block {

@@ -213,6 +213,15 @@ public interface Parked {
      */
     List<InstanceEntity> takeDueInstanceEntities(String queue, List<Duration> schedule, int limit);
 
+    /**
+     * Like {@link #takeDueInstanceEntities}, for the entities that wait for an automatic retry by the rule of {@link
+     * #retryTransient}. {@link #waiting} counts them for their queue.
+     *
+     * @param counts false for a retry that does not use up an interval
+     */
+    List<InstanceEntity> takeWaitingInstanceEntities(
+            String queue, List<Duration> schedule, Duration staleAfter, boolean counts, int limit);
+
     // Search and selection by operators
 
     /** A bound that excludes nothing, and that every store can represent. */

@@ -61,8 +61,13 @@ final class BlockTable {
     }
 
     void put(Block block, int partition, Instant now) {
+        boolean requeued = !block.parked()
+                && find(block.instance(), block.entityNo())
+                        .filter(was -> was.block().parked() || was.block().requeued())
+                        .isPresent();
         BlockRow blockRow = new BlockRow(
-                block,
+                new Block(
+                        block.instance(), block.entityNo(), block.attempts(), block.parked(), block.cause(), requeued),
                 partition,
                 now,
                 find(block.instance(), block.entityNo()).map(BlockRow::events).orElseGet(TreeMap::new));
@@ -87,8 +92,8 @@ final class BlockTable {
     void remove(Decided decided) {
         find(decided.instance(), decided.entityNo())
                 .ifPresent(blockRow -> undoLog.removeIf(blockRow.events(), version -> version <= decided.upTo()));
+        undoLog.remove(scheduledRetries, new BlockKey(decided.instance(), decided.entityNo()));
         if (decided.upTo() == Decided.ALL) {
-            undoLog.remove(scheduledRetries, new BlockKey(decided.instance(), decided.entityNo()));
             undoLog.remove(blocks, new BlockKey(decided.instance(), decided.entityNo()));
         }
     }
@@ -111,13 +116,21 @@ final class BlockTable {
         return undoLog.removeIf(blockRow.events(), version -> version <= upTo);
     }
 
-    /** Counts a retry if the entity is parked and due, and returns whether it is. */
-    boolean takeIfDue(BlockRow row, RetrySchedule schedule) {
+    /** Returns whether an entity waits for an automatic retry. */
+    boolean isWaiting(BlockRow row, int retries, Instant staleUntil) {
+        BlockKey key = new BlockKey(row.block().instance(), row.block().entityNo());
+        return row.block().parked()
+                && scheduledRetries.getOrDefault(key, 0) < retries
+                && row.triedAt().isAfter(staleUntil);
+    }
+
+    /** Records a retry if the entity is parked and due, and returns whether it is. */
+    boolean takeIfDue(BlockRow row, RetrySchedule schedule, boolean counts) {
         BlockKey key = new BlockKey(row.block().instance(), row.block().entityNo());
         int retries = scheduledRetries.getOrDefault(key, 0);
         boolean due = row.block().parked() && schedule.isDue(row.triedAt(), retries);
         if (due) {
-            undoLog.put(scheduledRetries, key, retries + 1);
+            undoLog.put(scheduledRetries, key, retries + (counts ? 1 : 0));
             put(row.block(), row.partition(), schedule.now());
         }
         return due;

@@ -16,6 +16,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** Implements {@link Parked} in memory. */
@@ -187,8 +188,19 @@ final class MemoryParked implements Parked {
 
     @Override
     public List<Waiting> waiting(int retries, Duration staleAfter) {
-        return nodeConnection.read(
-                () -> database.parked.waiting(retries, database.clock.instant().minus(staleAfter)));
+        return nodeConnection.read(() -> {
+            Instant staleUntil = database.clock.instant().minus(staleAfter);
+            List<Waiting> ofInstances = new ArrayList<>();
+            BlockTable blocks = database.queues.blocks;
+            for (Layout.Attachment queue : database.layout.layout().attachments()) {
+                instances(queue.child()).stream()
+                        .flatMap(instance -> blocks.rows(instance.no()))
+                        .filter(row -> row.block().parked())
+                        .map(row -> blocks.isWaiting(row, retries, staleUntil) ? 1 : 0)
+                        .forEach(automatic -> ofInstances.add(new Waiting(queue.no(), automatic, 1 - automatic)));
+            }
+            return database.parked.waiting(retries, staleUntil, ofInstances);
+        });
     }
 
     @Override
@@ -204,12 +216,25 @@ final class MemoryParked implements Parked {
 
     @Override
     public List<InstanceEntity> takeDueInstanceEntities(String queue, List<Duration> schedule, int limit) {
+        return takeInstanceEntities(queue, schedule, row -> true, true, limit);
+    }
+
+    @Override
+    public List<InstanceEntity> takeWaitingInstanceEntities(
+            String queue, List<Duration> schedule, Duration staleAfter, boolean counts, int limit) {
+        Predicate<BlockTable.BlockRow> waits = row -> database.queues.blocks.isWaiting(
+                row, schedule.size(), database.clock.instant().minus(staleAfter));
+        return takeInstanceEntities(queue, schedule, waits, counts, limit);
+    }
+
+    private List<InstanceEntity> takeInstanceEntities(
+            String queue, List<Duration> schedule, Predicate<BlockTable.BlockRow> applies, boolean counts, int limit) {
         return nodeConnection.write(() -> {
             List<InstanceEntity> due = new ArrayList<>();
             BlockTable blocks = database.queues.blocks;
             for (QueueTable.InstanceRow instance : instances(queue)) {
                 for (BlockTable.BlockRow row : blocks.rows(instance.no()).toList()) {
-                    if (due.size() < limit && blocks.takeIfDue(row, current(schedule))) {
+                    if (due.size() < limit && applies.test(row) && blocks.takeIfDue(row, current(schedule), counts)) {
                         EntityRef entity =
                                 database.entities.name(row.block().entityNo()).orElseThrow();
                         due.add(new InstanceEntity(instance.spec().id(), entity));

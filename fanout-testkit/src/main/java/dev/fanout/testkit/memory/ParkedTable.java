@@ -416,8 +416,12 @@ final class ParkedTable {
         return row != null && isWaiting(row, retries, Instant.MIN);
     }
 
-    List<Waiting> waiting(int retries, Instant staleUntil) {
+    List<Waiting> waiting(int retries, Instant staleUntil, List<Waiting> ofInstances) {
         Map<Integer, Waiting> counts = new TreeMap<>();
+        ofInstances.forEach(one -> counts.merge(
+                one.attachment(),
+                one,
+                (a, b) -> new Waiting(a.attachment(), a.automatic() + b.automatic(), a.others() + b.others())));
         for (ParkedRow row : entities.values()) {
             int no = row.parkedKey().attachment();
             int automatic = isWaiting(row, retries, staleUntil) || awaitsFallback(row) ? 1 : 0;

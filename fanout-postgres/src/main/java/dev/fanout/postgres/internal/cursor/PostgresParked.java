@@ -263,7 +263,7 @@ public final class PostgresParked implements Parked {
     public List<Waiting> waiting(int retries, Duration staleAfter) {
         return connectionRunner.autocommit("counting entities that wait for a retry", connection -> {
             try (NamedStatement call = statements.prepare(connection, "cursor/count-waiting")) {
-                call.add(retries).add(EventRowMapper.micros(staleAfter));
+                call.set("retries", retries).set("stale_micros", EventRowMapper.micros(staleAfter));
                 return call.results().all(row -> new Waiting(row.getInt(1), row.getLong(2), row.getLong(3)));
             }
         });
@@ -327,10 +327,25 @@ public final class PostgresParked implements Parked {
 
     @Override
     public List<InstanceEntity> takeDueInstanceEntities(String queue, List<Duration> schedule, int limit) {
+        return takeInstanceEntities(queue, schedule, null, true, limit);
+    }
+
+    @Override
+    public List<InstanceEntity> takeWaitingInstanceEntities(
+            String queue, List<Duration> schedule, Duration staleAfter, boolean counts, int limit) {
+        return takeInstanceEntities(queue, schedule, EventRowMapper.micros(staleAfter), counts, limit);
+    }
+
+    private List<InstanceEntity> takeInstanceEntities(
+            String queue, List<Duration> schedule, @Nullable Long staleMicros, boolean counts, int limit) {
         return connectionRunner.autocommit("retrying entities that are parked for instances", connection -> {
-            try (PreparedStatement statement = prepareRetry(connection, "cursor/take-due-blocks")) {
-                Parameters.of(statement).add(micros(schedule)).add(queue).add(limit);
-                return MultiResults.of(statement)
+            try (NamedStatement call = statements.prepare(connection, "jdbc/plan-by-index", "cursor/take-due-blocks")) {
+                call.set("micros", micros(schedule))
+                        .set("stale_micros", staleMicros)
+                        .set("queue", queue)
+                        .set("limit", limit)
+                        .set("step", counts ? 1 : 0);
+                return call.results()
                         .skip(1)
                         .all(row -> new InstanceEntity(
                                 row.getString(1), new EntityRef(row.getString(2), row.getString(3), row.getString(4))));

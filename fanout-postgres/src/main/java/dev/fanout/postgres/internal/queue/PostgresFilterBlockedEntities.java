@@ -37,7 +37,8 @@ public record PostgresFilterBlockedEntities(StoreContext storeContext) implement
     }
 
     private static Block block(ResultSet row) throws SQLException {
-        return new Block(row.getLong(1), row.getLong(2), row.getInt(3), row.getBoolean(4), row.getString(5));
+        return new Block(
+                row.getLong(1), row.getLong(2), row.getInt(3), row.getBoolean(4), row.getString(5), row.getBoolean(6));
     }
 
     @Override

@@ -253,7 +253,7 @@ abstract class ErasureContract<T> extends QueueFixture<T> {
                 .extracting(Dead::cause)
                 .containsExactlyInAnyOrder(Erasures.CAUSE, "mail");
         assertThat(store.queues().blocks().of(QUEUE, 0))
-                .containsExactly(new Block(instanceNo, ofA.entityNo(), 3, false, Erasures.CAUSE));
+                .containsExactly(new Block(instanceNo, ofA.entityNo(), 3, false, Erasures.CAUSE, true));
         assertThat(store.queues().list(QUEUE, TENANT, 10))
                 .extracting(Queue.Instance::cause)
                 .containsExactly(Erasures.CAUSE);

@@ -571,6 +571,29 @@ abstract class RetryContract<T> extends QueueFixture<T> {
     }
 
     @Test
+    void an_entity_that_is_parked_for_an_instance_waits_for_each_automatic_retry() {
+        Parked retries = store.parked();
+        parkForInstance();
+        List<Duration> one = List.of(Duration.ZERO);
+
+        assertThat(retries.waiting(1, HOUR)).containsExactly(new Parked.Waiting(queue.no(), 1, 0));
+        assertThat(retries.takeWaitingInstanceEntities(QUEUE, one, Duration.ZERO, true, 9))
+                .isEmpty();
+        assertThat(retries.takeWaitingInstanceEntities(QUEUE, List.of(HOUR), HOUR, true, 9))
+                .isEmpty();
+        assertThat(retries.takeWaitingInstanceEntities(QUEUE, one, HOUR, false, 9))
+                .hasSize(1);
+        assertThat(retries.takeWaitingInstanceEntities(QUEUE, one, HOUR, true, 9))
+                .hasSize(1);
+        assertThat(retries.takeWaitingInstanceEntities(QUEUE, one, HOUR, false, 9))
+                .isEmpty();
+        assertThat(retries.waiting(1, HOUR)).isEmpty();
+
+        store.boundedUnparking().unparkOnSchedule(QUEUE, ID, AppendBuilder.asset("a"));
+        assertThat(store.queues().blocks().of(QUEUE, 0)).singleElement().matches(Block::requeued);
+    }
+
+    @Test
     void only_a_manual_requeue_starts_the_schedule_of_an_entity_of_an_instance_afresh() {
         Parked retries = store.parked();
         Blocks.Changes parkAgain = new Blocks.Changes(List.of(parkForInstance()), List.of(), List.of());

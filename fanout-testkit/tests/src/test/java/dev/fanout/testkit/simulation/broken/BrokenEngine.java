@@ -395,13 +395,6 @@ enum BrokenEngine {
             "false ? state",
             "RECOVERY"),
 
-    SAME_BATCH_IS_NO_EVIDENCE(
-            "a poison event is not parked after only its own batch has succeeded",
-            "dev.fanout.internal.failure.RetryTracker",
-            "state.batchSucceeded.getAsBoolean()",
-            "false",
-            "BOUNDED_FATE"),
-
     FAILED_BATCH_NOT_SPLIT(
             "a batch that has failed as a whole is repeated at its size, so that no event is blamed",
             "dev.fanout.internal.dispatch.CallSizePolicy",
