@@ -335,8 +335,8 @@ public final class PostgresCursors implements Cursors<Connection> {
         if (warning != null) {
             try (NamedStatement report = statements.prepare(
                     connection, "cursor/leave-role", "cluster/report-first-problem", "cursor/resume-role")) {
+                report.set("role", session.role());
                 ProblemParameters.bind(report, warning)
-                        .set("role", session.role())
                         .set("severity", warning.severity().name());
                 report.execute();
             }
