@@ -639,7 +639,9 @@ public final class Fanout<T> implements AutoCloseable {
      * @return a handle that reports and awaits the children's progress
      * @throws IllegalArgumentException if the stream does not exist, or the number is out of range
      * @throws IllegalStateException if a child of the stream or of a stream below it is being rebuilt, an instance of
-     *     one of its queues is saturated or failing, or a node runs a release that cannot repartition
+     *     one of its queues is saturated or failing, or a node runs a release that cannot repartition; or if one
+     *     partition would become several by entity, and such a child declares {@link ChildSpec#joins joins(true)} or {@link
+     *     ChildSpec#strictOrder()}
      * @throws StoreUnavailableException if the database is unreachable; the call can be repeated
      */
     public Repartition repartition(String stream, int partitions) {

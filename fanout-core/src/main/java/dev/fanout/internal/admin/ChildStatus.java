@@ -12,6 +12,7 @@ import dev.fanout.Status.Problem;
 import dev.fanout.Status.State;
 import dev.fanout.internal.lag.HandlerOutageStatusStore;
 import dev.fanout.internal.problem.ProblemKind;
+import dev.fanout.internal.store.FailureFacts.Failure;
 import dev.fanout.internal.store.Layout.Attachment;
 import java.time.Duration;
 import java.util.Comparator;
@@ -71,6 +72,19 @@ record ChildStatus(Attachment attachment, List<Status.Child> partitions, Optiona
                 .sorted(Comparator.comparing(
                         partition -> partition.failure().orElseThrow().at(), Comparator.reverseOrder()))
                 .toList();
+    }
+
+    /** Returns the failure of the first of these partitions, unless an event that needs an operator holds another. */
+    static Optional<Failure> mostUrgent(List<Failure> failures, List<Status.Child> partitions) {
+        List<Integer> numbers = partitions.stream().map(Status.Child::partition).toList();
+        return failures.stream()
+                .filter(one -> numbers.contains(one.failed().partition())
+                        && one.event() != null
+                        && one.event().needsOperator())
+                .findFirst()
+                .or(() -> failures.stream()
+                        .filter(one -> numbers.indexOf(one.failed().partition()) == 0)
+                        .findFirst());
     }
 
     boolean isRebuiltInPlace() {

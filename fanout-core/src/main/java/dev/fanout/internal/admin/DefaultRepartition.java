@@ -15,6 +15,7 @@ import dev.fanout.internal.store.Layout.Attachment;
 import dev.fanout.internal.store.Platform;
 import dev.fanout.internal.store.Queues;
 import dev.fanout.internal.store.Storage;
+import dev.fanout.internal.topology.StrictOrderValidator;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -56,6 +57,9 @@ public final class DefaultRepartition implements Repartition {
                         + "' does not exist; streams: "
                         + layout.streams().stream().map(Layout.Stream::name).toList()));
         int before = stored.currentSet().size();
+        if (before == 1 && wanted.partitions() > 1 && stored.partitioner() == StreamSpec.Partitioner.ENTITY) {
+            checkOrder(engine, layout, stored);
+        }
         if (before != wanted.partitions()) {
             layout.attachments().stream()
                     .filter(child ->
@@ -67,6 +71,24 @@ public final class DefaultRepartition implements Repartition {
             engine.changed();
         }
         return new DefaultRepartition(engine, wanted.name());
+    }
+
+    /** This process's own declarations count too, because it stores them only once it runs. */
+    private static void checkOrder(Engine<?> engine, Layout layout, Layout.Stream stream) {
+        Set<Integer> stored = engine.store().repartitioning().keepingOrder();
+        for (Attachment child : layout.attachments()) {
+            boolean keepsOrder = stored.contains(child.no())
+                    || engine.services()
+                            .childRegistry()
+                            .find(child.declared())
+                            .map(StrictOrderValidator::optionOf)
+                            .isPresent();
+            if (keepsOrder && layout.receivesFrom(child, stream)) {
+                throw new IllegalStateException("stream '" + stream.name() + "' cannot be repartitioned: child '"
+                        + child.declared() + "' declares joins(true) or strictOrder(), and several partitions keep no"
+                        + " order across entities. Deploy the child without that option first, or detach it");
+            }
+        }
     }
 
     /** A queue passes a barrier together with all its instances, so a stalled instance would stall the others. */

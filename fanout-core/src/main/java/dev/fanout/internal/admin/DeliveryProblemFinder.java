@@ -136,13 +136,12 @@ final class DeliveryProblemFinder {
 
     /** Takes the cause from the row that has the facts, because another failure may have replaced that of the status. */
     private Problem failing(ChildStatus child, List<Status.Child> partitions, String statusCause) {
-        Optional<Failure> facts = store.failureFacts().read(child.attachment()).stream()
-                .filter(failure ->
-                        failure.failed().partition() == partitions.get(0).partition())
-                .findFirst();
+        Optional<Failure> facts = ChildStatus.mostUrgent(store.failureFacts().read(child.attachment()), partitions);
         String cause =
                 facts.map(failure -> statusLine(failure.failed().cause())).orElse(statusCause);
         Kind kind = facts.map(Failure::kind).orElse(Kind.OTHER);
+        FailedEvent event = facts.map(Failure::event).orElse(null);
+        boolean isJoin = event != null && event.holds() && !child.isStrict();
         String summary = child.name() + " is failing" + backlog(child.lag());
         String remedy = kind == Kind.HANGING
                 ? "Find the call in the owner's thread dump, and restart that process if the call never returns."
@@ -150,14 +149,16 @@ final class DeliveryProblemFinder {
                         + (kind == Kind.HANDLER ? " or an event" : ", an event or the store")
                         + (child.isStrict()
                                 ? ". fanout retries, and the strict order holds all later events of the partition."
-                                : ". fanout retries, and may park an event that keeps failing.");
-        FailedEvent event = facts.map(Failure::event).orElse(null);
+                                : isJoin
+                                        ? ". fanout retries, and holds all later events of the partition, because the child joins entities."
+                                        : ". fanout retries, and may park an event that keeps failing.");
         if (event != null) {
             summary += ProblemText.naming(event)
                     + (kind == Kind.HANGING
                             ? " hangs"
                             : ", next retry " + (event.retryIn().isZero() ? "now" : "in " + duration(event.retryIn())));
             if (child.isStrict()
+                    || isJoin
                     || (event.suspect()
                             && partitions.size() == 1
                             && !Set.of("STREAM", "QUEUE")
@@ -166,8 +167,16 @@ final class DeliveryProblemFinder {
                         + "give it up with `" + ProblemText.discardCommand(child.name(), event) + "`.";
             }
         }
+        remedy += isJoin
+                ? " If the child joins nothing, declare joins(false), or joins = \"false\" in an annotation."
+                : "";
         return (kind == Kind.HANDLER ? ProblemKind.HANDLER_FAILING : ProblemKind.STORE_DOWN)
-                .problem(child.isStuck(), child.name(), summary, cause, remedy);
+                .problem(
+                        child.isStuck() || (event != null && event.needsOperator()),
+                        child.name(),
+                        summary,
+                        cause,
+                        remedy);
     }
 
     /** In a partial outage the cursor advances between the failures, so none of them is current. */

@@ -12,6 +12,7 @@ import dev.fanout.internal.problem.ProblemKind;
 import dev.fanout.internal.problem.RebuildProblems;
 import dev.fanout.internal.rebuild.RebuildCoordinator;
 import dev.fanout.internal.store.FailureFacts.FailedEvent;
+import dev.fanout.internal.store.FailureFacts.Failure;
 import dev.fanout.internal.store.Leases.Node;
 import dev.fanout.internal.store.Leases.Survey;
 import dev.fanout.internal.store.Promotions;
@@ -21,7 +22,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Finds the children whose rebuild fails or cannot switch, and those that need one. */
@@ -47,14 +47,19 @@ final class RebuildProblemFinder {
         }
         String name = child.attachment().declared();
         Optional<FailedEvent> held = backfilling && stalled.isEmpty() ? heldAt(child) : Optional.empty();
-        String discard = held.filter(event ->
-                        child.isStrict() || (event.suspect() && child.failing().size() == 1))
+        String discard = held.filter(event -> child.isStrict()
+                        || event.holds()
+                        || (event.suspect() && child.failing().size() == 1))
                 .map(event -> " Only if the event can never succeed, continue without it: `"
                         + ProblemText.discardCommand(child.name(), event) + "`.")
                 .orElse("");
         return stalled.or(() -> backfilling && !child.attachment().paused() ? child.currentFailure() : Optional.empty())
                 .map(cause -> ProblemKind.REBUILD_FAILING.problem(
-                        backfilling && (stalled.isPresent() || child.isStuck()),
+                        backfilling
+                                && (stalled.isPresent()
+                                        || child.isStuck()
+                                        || held.filter(FailedEvent::needsOperator)
+                                                .isPresent()),
                         child.name(),
                         "the rebuild of " + name + " is failing"
                                 + held.map(ProblemText::naming).orElse(""),
@@ -65,12 +70,8 @@ final class RebuildProblemFinder {
 
     /** Returns the event that holds a rebuild, or has failed last. */
     private Optional<FailedEvent> heldAt(ChildStatus child) {
-        return store.failureFacts().read(child.attachment()).stream()
-                .filter(failure -> child.failing().stream()
-                        .limit(1)
-                        .anyMatch(one -> one.partition() == failure.failed().partition()))
-                .flatMap(failure -> Stream.ofNullable(failure.event()))
-                .findFirst();
+        return ChildStatus.mostUrgent(store.failureFacts().read(child.attachment()), child.failing())
+                .map(Failure::event);
     }
 
     /** A generation keeps the delay that it started with, and so trails a child whose delay was shortened. */

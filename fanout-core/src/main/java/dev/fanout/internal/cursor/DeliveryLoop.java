@@ -51,7 +51,12 @@ record DeliveryLoop(
         if (reader.isInvalid()) {
             return NextStep.NOW;
         }
-        NextStep next = admit(wasDrained).orSooner(runner.run());
+        NextStep next = admit(wasDrained);
+        // A hold empties the window, and retries are admitted only behind the reader. The held event may need one of
+        // them.
+        boolean awaitsRetries =
+                wasDrained && !reader.isDrained() && failures.dispatcher().isHeldByJoin();
+        next = awaitsRetries ? NextStep.NOW : next.orSooner(runner.run());
         boolean failed = settle();
         if (crashGuard.hasSuspects() && limits.isCurrent() && !window.isUrgent()) {
             crashGuard.review(reader.hasCaughtUp() && redelivery.isIdle());

@@ -5,6 +5,7 @@ import dev.fanout.Event;
 import dev.fanout.Outcome;
 import dev.fanout.internal.bridge.Acknowledgements;
 import dev.fanout.internal.delivery.DeliveryResult;
+import dev.fanout.internal.dispatch.HoldPolicy.Hold;
 import dev.fanout.internal.failure.CallBudget;
 import dev.fanout.internal.failure.CallBudget.Evidence;
 import dev.fanout.internal.failure.CallBudget.Turn;
@@ -90,7 +91,7 @@ public final class Dispatcher {
     private @Nullable UUID heldEvent;
 
     private int heldAttempts;
-    private boolean isHeld;
+    private Hold held = Hold.NONE;
 
     /**
      * Creates a dispatcher, which hands out one event at a time while the partition is {@code isolated}.
@@ -142,7 +143,7 @@ public final class Dispatcher {
             int limit = single ? 1 : Math.min(permits, sizer.events(perEvent, isShared));
             if (turn == Turn.RETRY) {
                 takeRetries(call, limit, perEvent || target.isConcurrent() ? 1 : budget.retriesPerCall());
-            } else if ((isInLogOrder() || isHeld) && kind == Call.Kind.OLDEST) {
+            } else if ((isInLogOrder() || held != Hold.NONE) && kind == Call.Kind.OLDEST) {
                 takeInLogOrder(call, limit);
             } else {
                 takeFirstAttempts(call, limit);
@@ -307,14 +308,15 @@ public final class Dispatcher {
         // Classifying runs the application's getCause() and getMessage(), so it stays outside the lock.
         boolean pauses = FailurePolicy.pausesPartition(failure);
         boolean awaits = call.awaited() != null;
-        boolean holds = failure != null && !awaits && holds(call, result, failure);
+        Hold hold = failure == null || awaits ? Hold.NONE : holdOf(call, result, failure);
+        boolean holds = hold != Hold.NONE;
         Evidence evidence = failure == null || pauses || holds || awaits ? Evidence.NONE : evidenceOf(first, failure);
         synchronized (window) {
             long now = platform.nanoTime();
             if (failure == null || !target.rollsBack()) {
                 window.acknowledge(call, result.outcomes(), Map.of());
             }
-            isHeld = holds || (isHeld && call.settled == 0 && failure == null);
+            held = call.settled == 0 && failure == null ? held : hold;
             holding.settled(call);
             boolean succeeded = recordSuccesses(call, result.outcomes());
             if (succeeded) {
@@ -351,11 +353,11 @@ public final class Dispatcher {
     }
 
     /** An entity that is parked stays parked. */
-    private boolean holds(Call call, DeliveryResult result, Outcome failure) {
+    private Hold holdOf(Call call, DeliveryResult result, Outcome failure) {
         Slot slot = call.slots.get(result.acknowledged());
         boolean isCulprit = call.slots.size() == 1 || !result.failedAsWhole();
-        return holding.holds(failure, isCulprit ? slot.record.event().id() : null, platform.nanoTime())
-                && !slot.isRedelivery();
+        Hold hold = holding.judge(failure, slot.record.event(), isCulprit, platform.nanoTime());
+        return slot.isRedelivery() ? Hold.NONE : hold;
     }
 
     /** A parked event that fails as before says nothing about the target. */
@@ -418,6 +420,11 @@ public final class Dispatcher {
         if (call.slots.size() == 1 || (!result.failedAsWhole() && call.settled == index)) {
             heldAttempts = attempt(call, slot.record.event());
             heldEvent = slot.record.event().id();
+            if (held == Hold.JOIN) {
+                // After earlier failures that held nothing, samples and the entity's own backoff would let events pass.
+                sampling.reset();
+                retryTracker.drop(slot.record.entityNo());
+            }
             pausing++;
             return new Call.Failure(call, failure, slot, true);
         }
@@ -433,6 +440,11 @@ public final class Dispatcher {
     /** Returns how often an event has held the partition. */
     public int heldAttempts(Event event) {
         return event.id().equals(heldEvent) ? heldAttempts : 0;
+    }
+
+    /** Returns whether the last failure holds the partition of a child that joins entities, and is no outage of the database. */
+    public boolean isHeldByJoin() {
+        return held == Hold.JOIN;
     }
 
     /** Removes and returns a call that has failed, or null. The caller MUST release it. */

@@ -26,7 +26,6 @@ import dev.fanout.internal.store.OrderedHistory;
 import dev.fanout.internal.store.StaleStateException;
 import dev.fanout.internal.store.Storage;
 import dev.fanout.internal.store.StreamPartition;
-import dev.fanout.internal.topology.EntityOrder;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -102,7 +101,7 @@ public final class PartitionBackfill<T> {
             WorkerHandle handle) {
         this.erasureEvidence = store.erasures();
         this.store = store;
-        this.expectsOrder = ordered != null && childRuntime.entityOrder().get() == EntityOrder.JOINS;
+        this.expectsOrder = ordered != null && childRuntime.entityOrder().get().joins(false);
         this.erasures = cursorContext.erasures();
         this.seenErasures = erasures.get();
         this.lease = backfillTarget.lease();
@@ -136,7 +135,12 @@ public final class PartitionBackfill<T> {
                                     evidence.onOutcome(outcome);
                                 })),
                         cursorContext)
-                .createWorker(logCache, withFastRetries(cursorContext.settings()), handle, evidence::blames);
+                .createWorker(
+                        logCache,
+                        withFastRetries(cursorContext.settings()),
+                        handle,
+                        evidence::blames,
+                        reader::isInOrder);
     }
 
     private static BackfillCutoff backfillCutoff(BackfillTarget backfillTarget, Storage<?> store) {

@@ -184,6 +184,11 @@ final class ResumableHistoryLogAdapter implements RecordSource {
         return new Batch(rest.subList(0, Math.min(limit, rest.size())), Optional.empty());
     }
 
+    /** Returns whether the current page is in append order. */
+    boolean isInOrder() {
+        return source instanceof AppendOrderSource;
+    }
+
     /** Returns how many pages were read, including empty ones. */
     long reads() {
         return reads;

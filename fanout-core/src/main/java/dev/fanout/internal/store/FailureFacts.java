@@ -29,8 +29,19 @@ public interface FailureFacts {
      *
      * @param retryIn the time until the partition's next retry; zero if that is due, or the call hangs
      * @param suspect whether no other entity of the partition fails, and the failure is not expected to end by itself
+     * @param holds whether the partition's later events wait for this one
      */
-    record FailedEvent(EntityRef entity, String type, long version, Duration retryIn, boolean suspect) {}
+    record FailedEvent(EntityRef entity, String type, long version, Duration retryIn, boolean suspect, boolean holds) {
+
+        public FailedEvent(EntityRef entity, String type, long version, Duration retryIn, boolean suspect) {
+            this(entity, type, version, retryIn, suspect, false);
+        }
+
+        /** Returns whether the event holds its partition, and probably does so until an operator acts. */
+        public boolean needsOperator() {
+            return holds && suspect;
+        }
+    }
 
     /** A failure with its facts. The event is null if it is unknown or parked, or its entity no longer exists. */
     record Failure(Failed failed, Kind kind, @Nullable FailedEvent event) {}

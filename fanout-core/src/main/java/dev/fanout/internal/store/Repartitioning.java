@@ -4,6 +4,7 @@ package dev.fanout.internal.store;
 import dev.fanout.InstanceSpec;
 import dev.fanout.InstanceSpec.Start;
 import java.time.Instant;
+import java.util.Map;
 import java.util.Set;
 
 /**
@@ -56,6 +57,16 @@ public interface Repartitioning {
      * @throws IllegalStateException if the layout's check fails, or a live node runs a release without partition sets
      */
     boolean repartition(String stream, int partitions);
+
+    /**
+     * Stores whether children declare an order across entities. A new attachment does not. May omit one that is locked.
+     *
+     * @param declared the declarations, by attachment number
+     */
+    void storeKeepsOrder(Map<Integer, Boolean> declared);
+
+    /** {@return the numbers of the attachments that declare an order across entities} They may have ended. */
+    Set<Integer> keepingOrder();
 
     /**
      * Moves an attachment from a sealed partition set to the next, in one durable transaction, if it has finished the

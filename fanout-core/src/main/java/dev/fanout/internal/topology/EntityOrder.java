@@ -5,12 +5,15 @@ import dev.fanout.ChildSpec;
 import dev.fanout.Filter;
 import dev.fanout.internal.bridge.HandlerDeclarations;
 import dev.fanout.internal.store.Layout;
+import java.util.Collection;
 import java.util.Set;
 import java.util.stream.Stream;
 
 /** How a child depends on the order across entities. */
 public enum EntityOrder {
     NONE,
+    /** The child declares a join, or forwards events to one that declares a join or a strict order. */
+    DECLARED,
     /** The child is transactional, keeps that order, and can receive several entity types. */
     JOINS,
     /** Likewise, but the declarations suggest one entity type. The events may still show another. */
@@ -27,11 +30,15 @@ public enum EntityOrder {
             boolean ordered,
             UpstreamChain path,
             Layout layout,
-            HandlerDeclarations handlers) {
+            HandlerDeclarations handlers,
+            Collection<? extends ChildSpec<?>> children) {
         if (StrictOrderValidator.optionOf(child) != null
                 && (!ordered
                         || StrictOrderValidator.spreadStream(layout, attachment).isPresent())) {
             return GIVEN_UP;
+        }
+        if (ordered && child.target() != null && feedsDeclaredOrder(child.target(), layout, children)) {
+            return DECLARED;
         }
         if (!ordered || child.transactional() == null) {
             return NONE;
@@ -53,13 +60,23 @@ public enum EntityOrder {
                                                 && filter.prefixes().isEmpty())
                                         || types.stream().anyMatch(type -> namesOnly(filter, type))));
         return child.declaredJoins()
-                .map(joins -> joins ? JOINS : hasOneType ? NONE : WAIVED)
+                .map(joins -> joins ? DECLARED : hasOneType ? NONE : WAIVED)
                 .orElse(hasOneType ? MAY_JOIN : JOINS);
     }
 
     /** Returns whether the child joins entities, given whether it has received several entity types. */
     public boolean joins(boolean hasSeveralTypes) {
-        return this == JOINS || (this == MAY_JOIN && hasSeveralTypes);
+        return this == DECLARED || this == JOINS || (this == MAY_JOIN && hasSeveralTypes);
+    }
+
+    private static boolean feedsDeclaredOrder(
+            String target, Layout layout, Collection<? extends ChildSpec<?>> children) {
+        return children.stream()
+                .filter(child -> StrictOrderValidator.optionOf(child) != null)
+                .flatMap(child -> layout.attachment(child.name()).stream())
+                .anyMatch(child -> layout.stream(target)
+                        .filter(stream -> layout.receivesFrom(child, stream))
+                        .isPresent());
     }
 
     /** Only a name such as {@code order.placed} shows the entity type of an event type. */

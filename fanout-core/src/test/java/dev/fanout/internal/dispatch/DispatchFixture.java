@@ -17,6 +17,7 @@ import dev.fanout.internal.runtime.TestPlatform;
 import dev.fanout.internal.store.Cursors.Gate;
 import dev.fanout.internal.store.LogRecord;
 import dev.fanout.internal.store.Platform;
+import dev.fanout.internal.topology.EntityOrder;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -50,7 +51,12 @@ final class DispatchFixture {
                 new Dispatcher.Target(threads, false, transactional, false, threads == 1 && !latestOnly),
                 new CallSizePolicy(memory, true, now),
                 new CallBudget(threads, settings, now),
-                new HoldPolicy(FailurePolicy.of(null, settings), () -> false, settings),
+                new HoldPolicy(
+                        FailurePolicy.of(null, settings),
+                        () -> EntityOrder.NONE,
+                        new EntityTypes(),
+                        () -> true,
+                        settings),
                 new LogOrder(false, () -> false),
                 new RetryTracker(new ChildHealth(), settings, backoff, FailurePolicy.of(null, settings)),
                 platform,

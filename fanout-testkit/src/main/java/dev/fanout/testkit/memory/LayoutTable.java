@@ -46,6 +46,9 @@ final class LayoutTable {
     private final Map<Integer, Boolean> acceptedLosses = new TreeMap<>();
     /** Whether an attachment declares {@code dropBehind}, by its number. */
     private final Map<Integer, Boolean> dropBehind = new TreeMap<>();
+
+    /** Likewise, whether it declares an order across entities. */
+    private final Map<Integer, Boolean> keepsOrder = new TreeMap<>();
     /** The sealed partition set that an attachment reads, by attachment number. */
     private final Map<Integer, Integer> barriers = new TreeMap<>();
     /** The timeline in which each incarnation began. */
@@ -277,6 +280,14 @@ final class LayoutTable {
         removeGeneration(replacement);
         Stored served = new Stored(serving, stored.state(), stored.needsRebuild());
         undoLog.put(children, old.child(), with(served, serving));
+    }
+
+    void storeKeepsOrder(int attachment, boolean declared) {
+        undoLog.put(keepsOrder, attachment, declared);
+    }
+
+    Set<Integer> keepingOrder() {
+        return Set.copyOf(keepsOrder.keySet().stream().filter(keepsOrder::get).toList());
     }
 
     void storeDropBehind(int attachment, boolean declared) {

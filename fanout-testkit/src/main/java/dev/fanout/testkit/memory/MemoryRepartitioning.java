@@ -9,6 +9,7 @@ import dev.fanout.internal.store.Lease;
 import dev.fanout.internal.store.Leases;
 import dev.fanout.internal.store.Repartitioning;
 import dev.fanout.internal.store.StreamPartition;
+import java.util.Map;
 import java.util.Set;
 import java.util.function.LongToIntFunction;
 import java.util.stream.IntStream;
@@ -45,6 +46,19 @@ final class MemoryRepartitioning implements Repartitioning {
             database.wakes.changed();
             return true;
         });
+    }
+
+    @Override
+    public void storeKeepsOrder(Map<Integer, Boolean> declared) {
+        nodeConnection.write(() -> {
+            declared.forEach(database.layout::storeKeepsOrder);
+            return true;
+        });
+    }
+
+    @Override
+    public Set<Integer> keepingOrder() {
+        return nodeConnection.read(database.layout::keepingOrder);
     }
 
     @Override

@@ -29,7 +29,8 @@ final class ProgressTable {
     private final Map<CursorKey, Facts> facts = new HashMap<>();
     private final UndoLog undoLog;
 
-    private record Facts(Kind kind, long entityNo, String type, long version, Instant retryAt, boolean suspect) {}
+    private record Facts(
+            Kind kind, long entityNo, String type, long version, Instant retryAt, boolean suspect, boolean holds) {}
 
     ProgressTable(UndoLog undoLog) {
         this.undoLog = undoLog;
@@ -59,14 +60,15 @@ final class ProgressTable {
                 facts,
                 new CursorKey(failure.failed().attachment(), failure.failed().partition()),
                 event == null
-                        ? new Facts(failure.kind(), -1, "", 0, now, false)
+                        ? new Facts(failure.kind(), -1, "", 0, now, false, false)
                         : new Facts(
                                 failure.kind(),
                                 entities.row(event.entity()).map(EntityRow::no).orElse(-1L),
                                 event.type(),
                                 event.version(),
                                 now.plus(event.retryIn()),
-                                event.suspect()));
+                                event.suspect(),
+                                event.holds()));
     }
 
     List<Failure> facts(int attachment, Instant now, EntityTable entities) {
@@ -82,8 +84,8 @@ final class ProgressTable {
                             new Failed(attachment, entry.getKey().partition(), cause),
                             row.kind(),
                             entities.name(row.entityNo())
-                                    .map(entity ->
-                                            new FailedEvent(entity, row.type(), row.version(), retryIn, row.suspect()))
+                                    .map(entity -> new FailedEvent(
+                                            entity, row.type(), row.version(), retryIn, row.suspect(), row.holds()))
                                     .orElse(null));
                 })
                 .toList();

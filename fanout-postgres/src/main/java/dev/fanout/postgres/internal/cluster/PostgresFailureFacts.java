@@ -34,7 +34,8 @@ public record PostgresFailureFacts(StoreContext context) implements FailureFacts
                         .setTexts("event_types", failures, of(FailedEvent::type))
                         .setTexts("versions", failures, of(FailedEvent::version))
                         .setTexts("retry_millis", failures, of(e -> e.retryIn().toMillis()))
-                        .setTexts("suspects", failures, of(FailedEvent::suspect));
+                        .setTexts("suspects", failures, of(FailedEvent::suspect))
+                        .setTexts("holds", failures, of(FailedEvent::holds));
                 return call.execute();
             }
         });
@@ -64,6 +65,7 @@ public record PostgresFailureFacts(StoreContext context) implements FailureFacts
                 row.getString("event_type"),
                 row.getLong("version"),
                 Duration.ofMillis(row.getLong("retry_millis")),
-                row.getBoolean("suspect"));
+                row.getBoolean("suspect"),
+                row.getBoolean("holds"));
     }
 }

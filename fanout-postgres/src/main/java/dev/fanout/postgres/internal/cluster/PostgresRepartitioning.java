@@ -13,6 +13,8 @@ import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.util.List;
+import java.util.Map;
 import java.util.Set;
 
 /**
@@ -60,6 +62,29 @@ public final class PostgresRepartitioning implements Repartitioning {
                 call.execute();
             }
             return true;
+        });
+    }
+
+    @Override
+    public void storeKeepsOrder(Map<Integer, Boolean> declared) {
+        connectionRunner.autocommit("storing the declared order", connection -> {
+            try (NamedStatement call = statements.prepare(connection, "cluster/store-keeps-order")) {
+                call.setInts("attachments", List.copyOf(declared.keySet()), no -> no)
+                        .setInts(
+                                "keeping",
+                                declared.keySet().stream().filter(declared::get).toList(),
+                                no -> no);
+                return call.execute();
+            }
+        });
+    }
+
+    @Override
+    public Set<Integer> keepingOrder() {
+        return connectionRunner.autocommit("reading the declared order", connection -> {
+            try (NamedStatement call = statements.prepare(connection, "cluster/read-keeps-order")) {
+                return Set.copyOf(call.results().all(row -> row.getInt("no")));
+            }
         });
     }
 

@@ -160,7 +160,8 @@ abstract class LagContract<T> extends RebuildFixture<T> {
         FailureFacts facts = store.failureFacts();
         publishThree();
         int search = child("search").no();
-        FailedEvent due = new FailedEvent(read(assets(0)).get(0).event().entity(), "changed", 2, Duration.ZERO, true);
+        FailedEvent due =
+                new FailedEvent(read(assets(0)).get(0).event().entity(), "changed", 2, Duration.ZERO, true, true);
         Failure bug = new Failure(new Failed(search, 0, "bug"), FailureFacts.Kind.HANDLER, due);
         Failure down = new Failure(new Failed(search, 1, "down"), FailureFacts.Kind.OTHER, null);
 
@@ -174,6 +175,10 @@ abstract class LagContract<T> extends RebuildFixture<T> {
         assertThat(Objects.requireNonNull(facts.read(child("search")).get(0).event())
                         .retryIn())
                 .isBetween(Duration.ofMinutes(50), Duration.ofHours(1));
+
+        assertThat(Objects.requireNonNull(facts.read(child("search")).get(0).event())
+                        .holds())
+                .isFalse();
 
         // The store keeps no id of its own.
         FailedEvent unknown = new FailedEvent(EntityRef.of("asset", "gone"), "changed", 1, Duration.ZERO, true);

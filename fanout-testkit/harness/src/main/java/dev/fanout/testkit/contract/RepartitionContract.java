@@ -69,6 +69,18 @@ abstract class RepartitionContract<T> extends QueueFixture<T> {
     }
 
     @Test
+    void the_last_declaration_of_an_order_is_stored() {
+        int search = child("search").no();
+        int table = child("table").no();
+        assertThat(repartitioning.keepingOrder()).isEmpty();
+
+        repartitioning.storeKeepsOrder(Map.of(search, true, table, true));
+        repartitioning.storeKeepsOrder(Map.of(search, false));
+
+        assertThat(repartitioning.keepingOrder()).containsExactly(table);
+    }
+
+    @Test
     void an_unknown_stream_is_rejected() {
         assertThatThrownBy(() -> repartitioning.repartition("nothing", 2)).isInstanceOf(IllegalArgumentException.class);
     }

@@ -3,6 +3,7 @@ package dev.fanout.testkit.simulation;
 
 import dev.fanout.Append;
 import dev.fanout.ChildSpec;
+import dev.fanout.CodecException;
 import dev.fanout.EntityRef;
 import dev.fanout.Event;
 import dev.fanout.Fanout;
@@ -33,9 +34,12 @@ import org.jspecify.annotations.Nullable;
  * orders to one or several tenants. The database fails, a pool times out or a table is locked beyond the handler's timeout, while
  * owners die and the child is rebuilt. The child must end equal to the model.
  *
- * <p>For half of the seeds, events also fail for other reasons. The child must then equal the model or have a warning, and a rebuild
- * must end both. The same holds if its filter suggests one entity type and it declares no join, because a new owner then holds the
- * partition only after it has received both types.
+ * <p>Poison events, which later heal, fail in the handler, its decoder or its filter, and must change nothing either. An inferred join
+ * gets them only for products, unless all orders belong to the default tenant.
+ *
+ * <p>For half of the seeds, events also fail in the ways that let others pass. The child must then equal the model or have a warning,
+ * and a rebuild must end both. The same holds if its filter suggests one entity type and it declares no join, because a new owner then
+ * holds the partition only after it has received both types.
  */
 final class JoinPhase {
     private static final long SECOND = Duration.ofSeconds(1).toNanos();
@@ -57,6 +61,14 @@ final class JoinPhase {
         EXHAUSTED_POOL,
         FULL_POOL,
         LOCKED_TABLE
+    }
+
+    /** Where a poison event fails until {@link #poisonUntil}. */
+    private enum Poison {
+        HANDLER,
+        CONSTRAINT,
+        DECODER,
+        FILTER
     }
 
     private final Random random;
@@ -82,6 +94,9 @@ final class JoinPhase {
     private Outage outage = Outage.REFUSED_STATEMENT;
     private String state = "";
     private int appended;
+    private long poisonUntil;
+    private Poison poison = Poison.HANDLER;
+    private String poisonType = "";
     private long failingUntil;
     private String failingType = "";
     private Outcome failure = Outcome.applied();
@@ -100,11 +115,12 @@ final class JoinPhase {
         this.hasOtherFailures = random.nextBoolean();
         this.isPerEvent = random.nextInt(3) == 0 && lists == null;
         this.filterSuggestsOneType = random.nextInt(3) == 0;
-        this.declaresJoin = random.nextInt(4) == 0;
+        this.declaresJoin = random.nextInt(3) == 0;
         this.tenants = TENANTS.get(random.nextInt(TENANTS.size()));
         this.statementNanos = random.nextInt(4) == 0 ? random.nextLong(SECOND / 20, SECOND / 2) : 0;
         this.downUntil = scheduler.now();
         this.failingUntil = scheduler.now();
+        this.poisonUntil = scheduler.now();
     }
 
     static void runIfSelected(Options options, ViolationReporter violations) {
@@ -127,10 +143,10 @@ final class JoinPhase {
                 disturb(api);
                 pass(random.nextLong(random.nextBoolean() ? SECOND / 10 : 4 * SECOND));
             }
-            pass(Math.max(0, Math.max(downUntil, failingUntil) - scheduler.now()));
+            pass(Math.max(0, Math.max(Math.max(downUntil, poisonUntil), failingUntil) - scheduler.now()));
             awaitDelivery(api);
             boolean mayWarn = hasOtherFailures || (filterSuggestsOneType && !declaresJoin);
-            expect(mayWarn || !hasWarning(api), "outages of the database break no order");
+            expect(mayWarn || !hasWarning(api), "outages and poison events break no order");
             if (hasWarning(api)) {
                 api.rebuilds().start(CHILD);
                 awaitDelivery(api);
@@ -180,14 +196,30 @@ final class JoinPhase {
             failingType = List.of("product", "order", "").get(random.nextInt(3));
             failure = random.nextBoolean()
                     ? Outcome.park("rejected")
-                    : Outcome.failed(new SQLException("invalid", "23514"));
+                    : Outcome.failed(new SQLException("no parent", "23503"));
         } else if (choice == 5) {
             restart();
         } else if (choice == 6 && !isRebuilding(api)) {
             api.rebuilds().start(CHILD);
         } else if (choice == 7 && hasOtherFailures) {
             parkPriceAndDeployFix(api);
+        } else if (choice == 8 || choice == 9) {
+            boolean holdsAll = declaresJoin || tenants.equals(List.of(EntityRef.DEFAULT_TENANT));
+            poisonUntil = until;
+            poison = Poison.values()[random.nextInt(Poison.values().length)];
+            poisonType = holdsAll ? List.of("product", "order", "").get(random.nextInt(3)) : "product";
         }
+    }
+
+    private boolean isPoison(Event event) {
+        return scheduler.now() < poisonUntil && event.entity().type().startsWith(poisonType);
+    }
+
+    private boolean accepts(Event event) {
+        if (poison == Poison.FILTER && isPoison(event)) {
+            throw new IllegalStateException("a bug in the filter");
+        }
+        return true;
     }
 
     /** Only the store then tells the new owner that a price is parked. */
@@ -215,15 +247,18 @@ final class JoinPhase {
     private Fanout<MemoryTransaction> engine(MemoryStore store, CoroutineProcess process) {
         Settings settings = statementNanos > 0 ? Settings.defaults().slabRecords(SMALL_BATCH) : Settings.defaults();
         Values values = lists == null ? new Values(process) : new ValuesFromLists(process, lists);
-        return Fanout.builder(store).codec(new IntegerCodec()).settings(settings).stream(
-                        "sales", stream -> stream.entities("product", "order"))
+        return Fanout.builder(store)
+                .codec(new IntegerCodec())
+                .settings(settings)
+                .filter("accepts", this::accepts)
+                .stream("sales", stream -> stream.entities("product", "order"))
                 .child(CHILD, child -> withOptions(child.of("sales").transactional(values)))
                 .build();
     }
 
     private ChildSpec<MemoryTransaction> withOptions(ChildSpec<MemoryTransaction> plain) {
         ChildSpec<MemoryTransaction> child = isPerEvent ? plain.transactionPerEvent() : plain;
-        child = filterSuggestsOneType ? child.filter(Filter.type("order.*")) : child;
+        child = filterSuggestsOneType ? child.filter(Filter.type("order.*")) : child.filter("accepts");
         return declaresJoin ? child.joins(true) : child;
     }
 
@@ -247,6 +282,14 @@ final class JoinPhase {
                         }
                     }
                     case LOCKED_TABLE -> awaitAnswer(downUntil - scheduler.now());
+                }
+            }
+            if (isPoison(event)) {
+                switch (poison) {
+                    case HANDLER -> throw new IllegalStateException("a bug");
+                    case CONSTRAINT -> throw new SQLException("invalid", declaresJoin ? "23503" : "22001");
+                    case DECODER -> throw new CodecException("unknown constant", new IllegalArgumentException());
+                    case FILTER -> {}
                 }
             }
             if (scheduler.now() < failingUntil && event.entity().type().startsWith(failingType)) {

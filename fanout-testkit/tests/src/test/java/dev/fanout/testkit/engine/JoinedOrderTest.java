@@ -68,7 +68,7 @@ class JoinedOrderTest extends VirtualScene {
 
     @ParameterizedTest
     @CsvSource({"statement, true", "pool, true", "lostConnection, false", "http, false"})
-    void a_timeout_holds_the_partition_only_if_it_is_the_databases(String kind, boolean holds) {
+    void a_timeout_of_another_tenant_holds_the_partition_only_if_it_is_the_databases(String kind, boolean holds) {
         start(child -> child);
         fail(
                 "p1",
@@ -78,7 +78,7 @@ class JoinedOrderTest extends VirtualScene {
                     case "lostConnection" -> timedOut(new SQLException("I/O error", "08006", new EOFException()));
                     default -> timedOut(new SocketTimeoutException());
                 });
-        send(DEFAULT, "p1", "o1");
+        send("acme", "p1", "o1");
         time.pass(MINUTE);
 
         assertThat(seen()).isEqualTo(holds ? List.of() : List.of("o1"));
@@ -198,7 +198,7 @@ class JoinedOrderTest extends VirtualScene {
     void a_child_that_joins_nothing_keeps_flowing_and_loses_its_stored_warning() {
         start(child -> child);
         fail("p1", new IllegalStateException("a bug"));
-        send(DEFAULT, "p1", "o1");
+        send("acme", "p1", "o1");
         time.pass(MINUTE);
         assertThat(warnings().get(0).remedy()).contains("fanout rebuild values", "joins(false)");
         fanout.close();

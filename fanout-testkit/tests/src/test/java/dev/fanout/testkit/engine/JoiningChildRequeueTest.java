@@ -57,7 +57,7 @@ class JoiningChildRequeueTest extends VirtualScene {
     void a_price_that_is_requeued_during_a_rebuild_raises_the_warning_if_it_passes_an_order() {
         start();
         send("o1", "p1");
-        failures = Map.of("p1", PARK, "o1", Outcome.failed(new SQLException("invalid", "23514")));
+        failures = Map.of("p1", PARK, "o1", Outcome.failed(new SQLException("no parent", "23503")));
         fanout.rebuilds().start(CHILD);
         for (int i = 0; i < 600 && fanout.children().parked(CHILD).isEmpty(); i++) {
             time.pass(SECOND.dividedBy(10));

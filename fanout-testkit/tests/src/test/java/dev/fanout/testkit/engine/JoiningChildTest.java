@@ -10,6 +10,7 @@ import dev.fanout.EntityRef;
 import dev.fanout.Event;
 import dev.fanout.Fanout;
 import dev.fanout.Filter;
+import dev.fanout.HistoryPolicy;
 import dev.fanout.Inspectable;
 import dev.fanout.Outcome;
 import dev.fanout.Rebuild;
@@ -101,22 +102,78 @@ class JoiningChildTest extends VirtualScene {
         assertThat(warnings()).isEmpty();
     }
 
+    @ParameterizedTest
+    @CsvSource({"22001, ERROR", "42703, WARNING"})
+    void the_default_tenant_holds_beyond_any_limit_and_only_a_poison_event_is_an_error_at_once(
+            String state, Status.Severity early) {
+        start(child -> child);
+        fail("p1", new SQLException("refused", state));
+        send("p1", "o1");
+        time.pass(SECOND.multipliedBy(3));
+        assertThat(fanout.inspect().problems(fanout.status()))
+                .noneMatch(problem -> problem.severity() == Status.Severity.ERROR);
+        time.pass(SECOND.multipliedBy(22));
+        assertThat(fanout.inspect().problems(fanout.status()))
+                .extracting(Status.Problem::severity)
+                .containsExactly(early);
+
+        time.pass(HOUR);
+        assertThat(seen()).isEmpty();
+        assertThat(fanout.inspect().problems(fanout.status()))
+                .extracting(Status.Problem::severity)
+                .containsExactly(Status.Severity.ERROR);
+
+        recover();
+        assertThat(seen()).containsExactly("p1", "o1");
+    }
+
     @Test
-    void the_hold_ends_after_its_limit_and_applies_once_per_outage() {
+    void no_sample_passes_a_held_event_behind_the_failing_import_of_another_tenant() {
+        start(child -> child);
+        failure = event -> event.entity().id().startsWith("o") ? null : new SQLException("null value", "23502");
+        sendFor("acme", ids("bad", 300));
+        send("p1");
+        time.pass(MINUTE.multipliedBy(10));
+        send(ids("o", 10));
+        time.pass(MINUTE.multipliedBy(10));
+
+        assertThat(seen()).isEmpty();
+    }
+
+    @Test
+    void a_replay_by_entity_lets_the_parent_pass() {
+        fanout = Fanout.builder(connect()).stream(
+                        "sales", stream -> stream.entities("product", "order").history(HistoryPolicy.latest()))
+                .child(CHILD, child -> child.of("sales").transactional(new Values(0)))
+                .build();
+        fanout.start();
+        send("o1", "p1");
+        time.pass(MINUTE);
+        failure = event -> event.entity().id().equals("o1") && !seen().contains("p1")
+                ? new IllegalStateException("no product")
+                : null;
+        fanout.rebuilds().start(CHILD);
+        time.pass(MINUTE);
+
+        assertThat(seen()).containsExactly("p1", "o1");
+    }
+
+    @Test
+    void the_hold_of_another_tenant_ends_after_its_limit_and_applies_once_per_outage() {
         start(child -> child);
         failure = event -> event.entity().type().equals("product") ? new SQLException("typing error", "42703") : null;
-        send("p1", "o1");
+        sendFor("acme", "p1", "o1");
         time.pass(MINUTE.multipliedBy(17));
         assertThat(seen()).containsExactly("o1");
 
-        send("p2", "o2");
+        sendFor("acme", "p2", "o2");
         time.pass(SECOND.multipliedBy(5));
         assertThat(seen()).containsExactly("o1", "o2");
         assertThat(warnings()).singleElement().asString().contains("order/o1 version 1", "product/p1 version 1");
 
         recover();
         fail("p3", new SQLException("another migration", "42703"));
-        send("p3", "o3");
+        sendFor("acme", "p3", "o3");
         time.pass(MINUTE);
         assertThat(seen()).doesNotContain("o3");
     }
@@ -130,14 +187,14 @@ class JoiningChildTest extends VirtualScene {
         "concurrent, 42P01, false",
         "noRetry, 42P01, true"
     })
-    void other_failures_and_children_keep_flowing(String kind, String state, boolean warns) {
+    void other_failures_of_another_tenant_and_other_children_keep_flowing(String kind, String state, boolean warns) {
         start(child -> switch (kind) {
             case "concurrent" -> child.concurrency(2);
             case "noRetry" -> child.noRetryOn(SQLException.class);
             default -> child;
         });
         fail("p1", state.isEmpty() ? new IllegalStateException("a bug") : new SQLException("refused", state));
-        send("p1", "o1");
+        sendFor("acme", "p1", "o1");
         time.pass(SECOND.multipliedBy(5));
 
         assertThat(seen()).containsExactly("o1");
@@ -248,7 +305,7 @@ class JoiningChildTest extends VirtualScene {
     @Test
     void a_drill_names_overlapping_transactions_and_leaves_the_warning() {
         start(child -> child);
-        fail("p1", new IllegalStateException("a bug"));
+        fail("p1", new SQLException("no parent", "23503"));
         send("p1", "o1");
         time.pass(SECOND.multipliedBy(5));
         recover();
@@ -260,7 +317,10 @@ class JoiningChildTest extends VirtualScene {
     }
 
     @Test
-    void a_repartition_that_gave_up_a_strict_order_leaves_the_warning() {
+    void a_repartition_that_preceded_a_strict_order_leaves_the_warning() {
+        start(child -> child);
+        fanout.repartition("sales", 4);
+        fanout.close();
         start(ChildSpec::strictOrder);
         for (int partitions : List.of(4, 1)) {
             fanout.repartition("sales", partitions);
@@ -342,11 +402,11 @@ class JoiningChildTest extends VirtualScene {
         assertThat(seen()).hasSize(3_000);
     }
 
-    /** Each call takes 50 ms. With a tenant of their own, the failing rows also fill the window. */
+    /** Each call takes 50 ms. With a tenant of their own, the failing rows also fill the window. The default tenant's would hold. */
     @ParameterizedTest
     @CsvSource({"default, 1000, 130", "acme, 1000, 190", "acme, 5000, 190"})
     void healthy_events_pass_an_import_that_violates_a_constraint(String tenant, int rows, int least) {
-        start(child -> child);
+        start(child -> tenant.equals(EntityRef.DEFAULT_TENANT) ? child.joins(false) : child);
         failure = event -> {
             time.pass(Duration.ofMillis(50));
             return event.entity().id().startsWith("bad") ? new SQLException("null value", "23502") : null;

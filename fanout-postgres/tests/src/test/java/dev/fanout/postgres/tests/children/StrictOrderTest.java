@@ -207,7 +207,7 @@ class StrictOrderTest {
 
     @Test
     void a_restart_after_a_repartition_reports_it() {
-        try (Fanout<Connection> fanout = start(Mode.SHARED, 1, ChildSpec::strictOrder)) {
+        try (Fanout<Connection> fanout = start(Mode.SHARED, 1, child -> child)) {
             assertThat(fanout.repartition(STREAM, 2).await(PATIENCE)).isTrue();
         }
         try (Fanout<Connection> fanout = start(Mode.SHARED, 2, ChildSpec::strictOrder)) {
