@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.zaxxer.hikari.HikariDataSource;
 import dev.fanout.Append;
+import dev.fanout.EntityRef;
 import dev.fanout.Event;
 import dev.fanout.Fanout;
 import dev.fanout.Outcome;
@@ -198,12 +199,12 @@ class JoinedTimeoutTest {
         return database.column("select id || '=' || cents from valued order by id");
     }
 
-    /** Appends prices from 1 cent, each followed by an order whose id is that price. */
+    /** Appends prices from 1 cent, each followed by an order whose id is that price. Any failure in the default tenant would hold. */
     private void sell(int orders) throws Exception {
         for (int cents = 1; cents <= orders; cents++) {
             List<Append> sale = List.of(
-                    Append.to("product", "p").event("product.priced", cents),
-                    Append.to("order", "" + cents).event("order.placed", cents));
+                    Append.to(new EntityRef("acme", "product", "p")).event("product.priced", cents),
+                    Append.to(new EntityRef("acme", "order", "" + cents)).event("order.placed", cents));
             fanout.inTransaction(tx -> fanout.append(tx, sale));
         }
     }

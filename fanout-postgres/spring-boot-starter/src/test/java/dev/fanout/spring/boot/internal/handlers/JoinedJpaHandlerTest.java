@@ -24,6 +24,7 @@ import dev.fanout.testkit.TestDatabase;
 import jakarta.persistence.Entity;
 import jakarta.persistence.EntityManager;
 import jakarta.persistence.Id;
+import java.sql.SQLException;
 import java.time.DateTimeException;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -37,7 +38,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.context.ApplicationContext;
@@ -237,41 +238,28 @@ class JoinedJpaHandlerTest {
     }
 
     @Test
-    void an_order_passes_a_price_that_violates_a_constraint_and_leaves_a_warning() {
+    void an_order_waits_for_a_price_that_violates_a_constraint() {
         application().run(context -> {
             Fanout<?> fanout = Applications.engine(context);
             database.execute("alter table amount add constraint cheap check (cents < 2)");
             sell(context, 1, 2);
             await().atMost(Applications.TIMEOUT)
-                    .until(() -> database.column(WRONG_ORDERS).equals(List.of("o2")));
+                    .until(() -> fanout.inspect().problems(fanout.status()).stream()
+                            .anyMatch(problem -> problem.remedy().contains("product p --event-version 2")));
             database.execute("alter table amount drop constraint cheap");
-            Drained.await(fanout, Applications.TIMEOUT);
-            assertThat(fanout.status().problems())
-                    .extracting(Status.Problem::kind)
-                    .containsExactly("order_broken");
-
-            Applications.rebuild(context, HANDLER);
             assertRight(fanout, 3);
         });
     }
 
-    /** The hold of the last row has ended, and the second row's price is parked. */
     @ParameterizedTest
-    @CsvSource({
-        "exception, threads=1",
-        "parked, threads=1",
-        "select 1 / 0, threads=1",
-        "select * from mistyped, fanout.undecided-for=1s"
-    })
-    void an_order_passes_a_price_that_does_not_hold_the_partition(String fault, String property) {
+    @ValueSource(strings = {"foreignKey", "parked"})
+    void an_order_passes_a_price_that_does_not_hold_the_partition(String fault) {
         SECOND_PRICE.set(entities -> {
-            switch (fault) {
-                case "exception" -> throw new IllegalStateException("a bug");
-                case "parked" -> throw new IllegalArgumentException("a bug");
-                default -> entities.createNativeQuery(fault).getResultList();
-            }
+            throw fault.equals("parked")
+                    ? new IllegalArgumentException("a bug")
+                    : new IllegalStateException(new SQLException("no parent", "23503"));
         });
-        application().withPropertyValues(property).run(context -> {
+        application().run(context -> {
             Fanout<?> fanout = Applications.engine(context);
             sell(context, 1, 2);
             await().atMost(Applications.TIMEOUT)
@@ -381,7 +369,7 @@ class JoinedJpaHandlerTest {
             Drained.await(fanout, Applications.TIMEOUT);
             AtomicInteger calls = new AtomicInteger();
             ORDER.set((order, entities) -> {
-                if (calls.incrementAndGet() > 20 && calls.get() < 100) {
+                if (calls.incrementAndGet() > 20 && calls.get() < 26) {
                     // The handler's noRetryOn covers NumberFormatException.
                     throw new DateTimeException("an error page");
                 }
@@ -394,7 +382,7 @@ class JoinedJpaHandlerTest {
     }
 
     @Test
-    void healthy_orders_pass_an_import_that_violates_a_constraint() {
+    void healthy_orders_pass_another_tenants_import_that_violates_a_constraint() {
         ORDER.set((order, entities) -> {
             if (order.id().startsWith("bad")) {
                 entities.createNativeQuery("insert into amount values (null)").executeUpdate();
@@ -402,7 +390,11 @@ class JoinedJpaHandlerTest {
         });
         application().run(context -> {
             commit(context, List.of(new Priced("p", 1)));
-            commit(context, orders("bad", 1_000));
+            commit(
+                    context,
+                    orders("bad", 1_000).stream()
+                            .map(order -> new Placed(order.id(), "acme"))
+                            .toList());
             for (Placed order : orders("n", 30)) {
                 commit(context, List.of(order));
             }
