@@ -234,12 +234,15 @@ public interface Children<T> {
      *
      * <p>The partition's owner decides between two calls of the entity, and this method waits for its answer.
      *
+     * <p>For a queue, this deletes the event's item in every instance where it has failed, is deferred or is dead. It first waits for a
+     * running call of the event. No record of the item remains, so a second request returns {@link DiscardResult#APPLIED}.
+     *
      * @param child the child's name
      * @param entity the entity
      * @param version the version of the event that fails
      * @param timeout how long to wait for the owner, after which the request is withdrawn
      * @return whether the event was given up, or why not
-     * @throws IllegalArgumentException if the child is a queue, and an instance holds the event; use {@link Queue#discard}
+     * @throws IllegalArgumentException if the child is a queue, and an instance's filter holds the event; use {@link Queue#parked(String, String)}
      * @throws UnknownChildException if the child does not exist or is detached
      * @since 0.8.0
      */

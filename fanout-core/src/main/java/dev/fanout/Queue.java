@@ -141,7 +141,9 @@ public interface Queue {
             long lost) {}
 
     /**
-     * An item that has exhausted its attempts. It is kept and does not block other items.
+     * An item that is no longer retried, and is kept. If its three days of retries have ended in a FIFO instance, it holds back its
+     * entity until it is requeued, discarded or erased. Later items pass it if the application has rejected it, it has used up {@link
+     * ChildSpec#maxAttempts(int)} or its {@linkplain Queue#fail manual failures}, or it keeps killing the process.
      *
      * @param item the item as last delivered
      * @param cause the failure

@@ -28,7 +28,7 @@ record DiscardRequest(Storage<?> store, Attachment attachment, EntityRef entity,
             return DiscardResult.DISCARDED;
         }
         if (isApplied()) {
-            return appliedUnlessQueued(discards);
+            return discardItems(discards, timeout);
         }
         if (attachment.paused()) {
             return DiscardResult.NO_ANSWER;
@@ -56,7 +56,9 @@ record DiscardRequest(Storage<?> store, Attachment attachment, EntityRef entity,
                 // A connection pool may refuse an interrupted thread.
                 interrupted |= Thread.interrupted();
             }
-            return isApplied() ? appliedUnlessQueued(discards) : DiscardResult.NOT_FAILING;
+            return isApplied()
+                    ? discardItems(discards, Duration.ofNanos(interrupted ? 0 : Math.max(0, end - platform.nanoTime())))
+                    : DiscardResult.NOT_FAILING;
         } finally {
             if (interrupted) {
                 Thread.currentThread().interrupt();
@@ -65,16 +67,30 @@ record DiscardRequest(Storage<?> store, Attachment attachment, EntityRef entity,
     }
 
     /** A queue's gate passes an event when it is enqueued, and says nothing about its consumers. */
-    private DiscardResult appliedUnlessQueued(EventDiscards discards) {
-        Optional<String> instance = attachment.kind().equals(ChildSpec.Kind.QUEUE.name())
-                ? discards.instanceHolding(attachment.child(), entity, version)
-                : Optional.empty();
-        if (instance.isPresent()) {
-            throw new IllegalArgumentException("nothing was changed: version " + version + " of " + entity
-                    + " is in instance '" + instance.get() + "' of queue " + attachment.child() + ". "
-                    + ProblemText.queueDiscardRemedy(attachment.child(), instance.get(), entity));
+    private DiscardResult discardItems(EventDiscards discards, Duration timeout) {
+        if (!attachment.kind().equals(ChildSpec.Kind.QUEUE.name())) {
+            return DiscardResult.APPLIED;
         }
-        return DiscardResult.APPLIED;
+        String queue = attachment.child();
+        Platform platform = store.platform();
+        long end = platform.nanoTime() + AsyncCalls.nanos(timeout);
+        DiscardResult result = discards.discardItems(queue, entity, version);
+        while (result == DiscardResult.NO_ANSWER && end - platform.nanoTime() > 0) {
+            platform.await(new CompletableFuture<>(), Math.max(0, Math.min(end - platform.nanoTime(), POLL_NANOS)));
+            if (Thread.currentThread().isInterrupted()) {
+                break;
+            }
+            result = discards.discardItems(queue, entity, version);
+        }
+        if (result == DiscardResult.APPLIED || result == DiscardResult.NOT_FAILING) {
+            discards.instanceHolding(queue, entity, version).ifPresent(instance -> {
+                throw new IllegalArgumentException(
+                        "nothing was changed: the filter of instance '" + instance + "' of queue "
+                                + queue + " holds version " + version + " of " + entity + ". "
+                                + ProblemText.queueDiscardRemedy(queue, instance, entity));
+            });
+        }
+        return result;
     }
 
     private Optional<Discard> find(EventDiscards discards) {

@@ -30,9 +30,12 @@ final class ProblemText {
 
     /** Returns the command that gives up an event, quoted for bash or zsh. */
     static String discardCommand(String child, FailedEvent event) {
-        EntityRef entity = event.entity();
+        return discardCommand(child, event.entity(), event.version());
+    }
+
+    static String discardCommand(String child, EntityRef entity, long version) {
         String arguments = word(child) + " " + word(entity.type()) + " " + word(entity.id());
-        String options = "--event-version " + event.version() + tenantOption(entity);
+        String options = "--event-version " + version + tenantOption(entity);
         boolean likeOption = entity.type().startsWith("-") || entity.id().startsWith("-");
         return "fanout parked discard " + (likeOption ? options + " -- " + arguments : arguments + " " + options);
     }
@@ -45,13 +48,9 @@ final class ProblemText {
                 + (limit.target().scope() == RateLimits.Scope.REBUILD ? " --rebuild" : "");
     }
 
-    /** Names the commands that give up an entity's event in an instance of a queue. */
+    /** Names the command that gives up the events of an entity that an instance's filter has parked. */
     static String queueDiscardRemedy(String queue, String instance, EntityRef entity) {
-        String arguments =
-                tenantOption(entity) + (instance.startsWith("-") ? " -- " : " ") + word(queue) + " " + word(instance);
-        return "An item that keeps failing becomes dead. List the dead items with `fanout queue dead" + arguments
-                + "`, and delete them all with `fanout queue discard" + arguments + "`, or some with Queue.discard."
-                + " If the instance's filter has parked the event, run `fanout parked discard --instance="
+        return "Once the filter has parked the entity, run `fanout parked discard --instance="
                 + word(instance) + tenantOption(entity) + " -- " + queue + " " + word(entity.type()) + " "
                 + word(entity.id()) + "`.";
     }

@@ -99,7 +99,7 @@ public final class DeadItems {
         long deleted = own.isEmpty()
                 ? 0
                 : claims.discard(own.stream().map(ClaimedItem::claim).toList());
-        own.stream().map(ClaimedItem::line).distinct().forEach(depths::requeued);
+        own.stream().map(ClaimedItem::line).distinct().forEach(changed.andThen(depths::requeued));
         return deleted;
     }
 }

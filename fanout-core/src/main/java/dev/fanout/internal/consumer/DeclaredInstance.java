@@ -366,7 +366,7 @@ final class DeclaredInstance {
             return diverted;
         }
         Outcome outcome = handler.handle(item);
-        // The handler was removed while the item waited. Dead items block nothing, and a requeue recovers them.
+        // The handler was removed while the item waited. A rejected item blocks nothing, and a requeue recovers them.
         return outcome instanceof Outcome.Skip ? unhandled(event) : outcome;
     }
 

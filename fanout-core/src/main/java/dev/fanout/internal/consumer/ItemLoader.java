@@ -62,11 +62,16 @@ final class ItemLoader {
         List<Item> items = new ArrayList<>();
         List<Claim> gone = new ArrayList<>();
         List<Claim> unreadable = new ArrayList<>();
+        List<Claim> later = new ArrayList<>();
         for (Claim claim : got) {
             QueueItemEventCache.EventKey eventKey = QueueItemEventCache.EventKey.of(claim);
             Event event = found.events().get(eventKey);
             InstanceQueue line = names.get(claim.line());
-            if (event != null && line != null) {
+            if (event != null
+                    && unreadable.stream()
+                            .anyMatch(one -> one.line() == claim.line() && one.entityNo() == claim.entityNo())) {
+                later.add(claim); // MUST NOT overtake its entity's unreadable item
+            } else if (event != null && line != null) {
                 items.add(new ClaimedItem(queue, line, claim, event));
             } else {
                 (found.unreadable().contains(eventKey) ? unreadable : gone).add(claim);
@@ -77,11 +82,14 @@ final class ItemLoader {
                 || unreadable.stream()
                         .allMatch(claim -> claim.attempt() > UNREADABLE_ATTEMPTS_FACTOR * settings.attempts());
         try {
-            settler.releaseClaims(gone, names, new Holding(false, Duration.ZERO, true, 0, GONE));
-            settler.releaseClaims(
-                    unreadable,
-                    names,
-                    new Holding(false, settler.pauseOf(unreadable), countsAsFailure, settings.attempts(), UNREADABLE));
+            settler.releaseClaims(gone, names, Holding.rejected(GONE));
+            for (Claim claim : unreadable) {
+                Holding how = countsAsFailure
+                        ? settler.nextRetry(claim, claim.attempt(), UNREADABLE)
+                        : Holding.retry(settler.pauseOf(unreadable), UNREADABLE);
+                settler.releaseClaims(List.of(claim), names, how);
+            }
+            settler.releaseClaims(later, names, Holding.retry(Duration.ZERO, null));
         } catch (RuntimeException failure) {
             if (items.isEmpty()) {
                 throw failure;

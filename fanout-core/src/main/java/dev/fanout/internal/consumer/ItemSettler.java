@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.consumer;
 
-import dev.fanout.InstanceSpec;
+import dev.fanout.FailureKind;
 import dev.fanout.Outcome;
-import dev.fanout.Queue;
 import dev.fanout.Queue.Item;
 import dev.fanout.Queue.Settled;
 import dev.fanout.Settings;
@@ -15,7 +14,6 @@ import dev.fanout.internal.store.Claims.Holding;
 import dev.fanout.internal.store.Claims.InstanceQueue;
 import dev.fanout.internal.store.ItemRetries;
 import dev.fanout.internal.store.ItemRetries.Requeued;
-import dev.fanout.internal.store.Queues;
 import dev.fanout.internal.store.Storage;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -35,7 +33,6 @@ public final class ItemSettler {
 
     private final String queue;
     private final Claims claims;
-    private final Queues queues;
     private final ItemRetries itemRetries;
     private final Supplier<FailurePolicy> retryPolicy;
     private final Settings settings;
@@ -54,7 +51,6 @@ public final class ItemSettler {
             Runnable wakeConsumers) {
         this.queue = queue;
         this.claims = store.claims();
-        this.queues = store.queues();
         this.itemRetries = store.itemRetries();
         this.retryPolicy = retryPolicy;
         this.settings = settings;
@@ -93,20 +89,14 @@ public final class ItemSettler {
 
     /** Releases items without counting a failure. They become available after the delay. */
     public Settled release(List<? extends Item> items, Duration delay) {
-        return retry(items, delay, false, null);
+        return hold(items, Holding.retry(delay, null));
     }
 
-    /** Releases failed items. All get the backoff of the item with the most attempts. */
+    /** Releases failed items, and counts the failure. All get the backoff of the item with the most attempts. */
     public Settled fail(List<? extends Item> items, String cause) {
         Duration pause = pauseOf(
                 items.stream().map(item -> ClaimedItem.of(queue, item).claim()).toList());
-        return retry(items, pause, true, cause);
-    }
-
-    /** Releases items for a retry after a pause. Stores the cause, if there is one, also for a failure that does not count. */
-    Settled retry(List<? extends Item> items, Duration pause, boolean counts, @Nullable String cause) {
-        Holding holding = new Holding(false, pause, counts, counts ? settings.attempts() : 0, cause);
-        return settle(items, some -> claims.hold(some, holding));
+        return hold(items, new Holding(false, pause, true, settings.attempts(), cause));
     }
 
     /** Returns those of some items that have been dead. Queries the store only for redelivered items. */
@@ -118,30 +108,57 @@ public final class ItemSettler {
     }
 
     /**
-     * Records a failure that would count against an item, and returns the shortest wait for its next retry. The
-     * item stays live, so its entity's events keep their order. Returns empty if the failure does count, because the queue
-     * does not retry such failures or the schedule has ended.
+     * Advances the schedule of an item whose failure is its own, and says how to settle it. The item keeps its place, and holds back
+     * its entity once the schedule has ended. Its count of failures stays as it is, so that one expired lease does not make it dead.
      *
-     * @param isLast whether the item would be dead for the first time if the failure counted. A declared schedule starts only then
+     * @param deliveries those since its last requeue
      */
-    Optional<Duration> nextTransientRetry(ClaimedItem item, Outcome failure, boolean isLast) {
+    Holding nextRetry(Claim claim, int deliveries, String cause) {
         FailurePolicy policy = retryPolicy.get();
-        if (isLast && policy.keepsItemOnSchedule(failure) && isFifo(item.line())) {
-            return policy.intervalInPlace(itemRetries.countTransientFailure(item.claim()) - 1);
+        Duration least = backoff.delay(deliveries);
+        boolean isDeclared = !policy.schedule().isEmpty();
+        if (isDeclared && deliveries < settings.attempts()) {
+            return Holding.retry(least, cause);
         }
-        if (!policy.isRetriedAutomatically(failure)) {
-            return Optional.empty();
-        }
-        int retry = itemRetries.countTransientFailure(item.claim()) - settings.attempts();
-        return retry < 0
-                ? Optional.of(Duration.ZERO)
-                : FailurePolicy.TRANSIENT_SCHEDULE.stream().skip(retry).findFirst();
+        int retry = itemRetries.countTransientFailure(claim) - (isDeclared ? 1 : settings.attempts());
+        Optional<Duration> wait = retry < 0 ? Optional.of(least) : interval(policy, retry);
+        return wait.map(after -> Holding.retry(after.compareTo(least) > 0 ? after : least, cause))
+                .orElseGet(() -> Holding.exhausted(cause));
     }
 
-    private boolean isFifo(InstanceQueue line) {
-        return queues.list(queue, line.tenant(), Integer.MAX_VALUE).stream()
-                .map(Queue.Instance::spec)
-                .anyMatch(spec -> spec.id().equals(line.id()) && spec.policy() == InstanceSpec.Policy.FIFO);
+    private static Optional<Duration> interval(FailurePolicy policy, int retry) {
+        return policy.schedule().isEmpty()
+                ? FailurePolicy.TRANSIENT_SCHEDULE.stream().skip(retry).findFirst()
+                : policy.intervalInPlace(retry);
+    }
+
+    /** Says how to settle a failed call that counts toward the queue's {@code maxAttempts}. Returns empty for any other failure. */
+    Optional<Holding> nextLimitedAttempt(ClaimedItem item, Outcome failure, String cause) {
+        FailurePolicy policy = retryPolicy.get();
+        // An erasure is never given up, and an event that does not decode has not reached the handler's logic.
+        if (!policy.limit().isDeclared()
+                || item.event().erased()
+                || !(failure instanceof Outcome.Failed failed)
+                || Set.of(FailureKind.OUTAGE, FailureKind.UNDECODABLE).contains(FailureKind.of(failed.cause()))) {
+            return Optional.empty();
+        }
+        int earlier = item.attempt() == 1 ? 0 : itemRetries.failedCalls(item.claim());
+        List<Duration> pauses = policy.schedule().isEmpty() ? FailurePolicy.TRANSIENT_SCHEDULE : policy.schedule();
+        Duration pause = pauses.get(Math.min(earlier, pauses.size() - 1));
+        return Optional.of(
+                earlier + 1 >= policy.limit().calls()
+                        ? Holding.rejected(cause)
+                        : new Holding(false, pause, false, 0, cause, Holding.Mark.FAILED_CALL));
+    }
+
+    /** Returns whether the queue declares {@code maxAttempts}. */
+    boolean hasLimit() {
+        return retryPolicy.get().limit().isDeclared();
+    }
+
+    /** Makes the items of a consumer's instances due that wait for a scheduled retry. */
+    void retryScheduled(@Nullable String tenant, @Nullable String id) {
+        itemRetries.retryScheduled(queue, tenant, id);
     }
 
     /** Stores that some instances have begun to fail, or that they work again. */
@@ -151,18 +168,14 @@ public final class ItemSettler {
         }
     }
 
-    /** Marks items as dead. */
-    Settled markDead(List<? extends Item> items, String cause) {
-        return settle(items, some -> claims.hold(some, new Holding(false, Duration.ZERO, true, 0, cause)));
-    }
-
     /** Extends the leases of items. */
     public Settled extend(List<? extends Item> items, Duration lease) {
         return splitByOutcome(items, some -> claims.hold(some, new Holding(true, lease, false, 0, null)));
     }
 
-    private Settled settle(List<? extends Item> items, UnaryOperator<List<Claim>> how) {
-        Settled settled = splitByOutcome(items, how);
+    /** Releases items, or makes them dead. */
+    Settled hold(List<? extends Item> items, Holding how) {
+        Settled settled = splitByOutcome(items, some -> claims.hold(some, how));
         items.forEach(
                 item -> instanceSelector.mayHaveMore(ClaimedItem.of(queue, item).line()));
         return settled(items, settled);

@@ -49,13 +49,46 @@ public interface Claims {
      * @param failed whether the attempt failed
      * @param attempts the number of failures after which an item is dead; 0 for immediately
      * @param cause a human-readable reason for the failure
+     * @param mark what else to store about the items
      */
     record Holding(
             boolean inFlight,
             Duration after,
             boolean failed,
             int attempts,
-            @Nullable String cause) {
+            @Nullable String cause,
+            Mark mark) {
+
+        /** A further fact about a failed attempt. */
+        public enum Mark {
+            NONE,
+            /** The attempt counts among the {@link ItemRetries#failedCalls}. */
+            FAILED_CALL,
+            /**
+             * In a FIFO instance, the dead item holds back its entity until it is acknowledged, discarded or rejected, or kills the
+             * process. That needs a positive number of {@code attempts}.
+             */
+            HOLDS_ENTITY
+        }
+
+        public Holding(boolean inFlight, Duration after, boolean failed, int attempts, @Nullable String cause) {
+            this(inFlight, after, failed, attempts, cause, Mark.NONE);
+        }
+
+        /** Releases items for a retry. A null cause keeps the stored one. */
+        public static Holding retry(Duration after, @Nullable String cause) {
+            return new Holding(false, after, false, 0, cause);
+        }
+
+        /** Makes items dead. Later items pass them, and no schedule requeues them. */
+        public static Holding rejected(String cause) {
+            return new Holding(false, Duration.ZERO, true, 0, cause);
+        }
+
+        /** Makes items dead that hold back their entities. */
+        public static Holding exhausted(String cause) {
+            return new Holding(false, Duration.ZERO, true, 1, cause, Mark.HOLDS_ENTITY);
+        }
 
         /** Sanitizes and truncates the cause for storage. */
         public Holding {
@@ -230,7 +263,7 @@ public interface Claims {
      * Claims items in bulk from instance queues in turn, each in the order of its policy. Skips an instance queue that
      * another claim is reading, and one that is not <em>plain</em>. An instance queue is not plain if it has items in
      * flight or in retry backoff, if an earlier claim skipped an item because a previous event of its entity was in
-     * flight, or if it is unordered.
+     * flight, if a dead item holds back its entity, or if it is unordered.
      *
      * @param instances distinct instance numbers
      * @param most the maximum number of items

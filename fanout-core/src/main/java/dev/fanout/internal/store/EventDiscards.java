@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.store;
 
+import dev.fanout.Children.DiscardResult;
 import dev.fanout.EntityRef;
 import dev.fanout.internal.store.Layout.Attachment;
 import java.util.List;
@@ -21,7 +22,15 @@ public interface EventDiscards {
     /** Returns the open and the accepted requests of the attachment's epoch, by entity number and version. */
     List<Discard> discards(Attachment attachment);
 
-    /** Returns an instance of a queue that has an event as a waiting, running or dead item, or whose filter holds it back. */
+    /**
+     * Deletes an event's items in the instances of a queue where it has failed, is deferred or is dead, and releases their entity.
+     *
+     * @return {@code NO_ANSWER}, with nothing deleted, if an instance has the event in flight; {@code NOT_FAILING} if it only waits
+     *     for first calls; {@code APPLIED} if no instance has it
+     */
+    DiscardResult discardItems(String queue, EntityRef entity, long version);
+
+    /** Returns an instance of a queue whose filter holds an event back. */
     Optional<String> instanceHolding(String queue, EntityRef entity, long version);
 
     /** Accepts a request, and returns whether it is accepted. It is not if it was removed, or the lease is stale. */

@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.store;
 
+import dev.fanout.EntityRef;
 import dev.fanout.internal.store.Claims.Claim;
 import dev.fanout.internal.store.Claims.InstanceQueue;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /** Reads the queue items that are being retried. An item is <em>requeued</em> if it has been dead and is live again. */
 public interface ItemRetries {
@@ -30,7 +32,19 @@ public interface ItemRetries {
      * @param cause its last failure; empty if it was only deferred
      */
     record Stalled(
-            String queue, boolean requeued, long items, String tenant, String instance, Duration age, String cause) {}
+            String queue,
+            boolean requeued,
+            long items,
+            String instance,
+            Duration age,
+            String cause,
+            EntityRef entity,
+            long version) {
+
+        public String tenant() {
+            return entity.tenant();
+        }
+    }
 
     /**
      * An instance that is {@linkplain #markFailing marked as failing}, and has live items that have failed.
@@ -45,10 +59,19 @@ public interface ItemRetries {
     Map<Claim, Requeued> requeued(List<Claim> claims);
 
     /**
-     * Counts a transient failure of a redelivered item among its scheduled retries, and returns their number. Returns 0 if
+     * Counts a failure of a redelivered item among its scheduled retries, and returns their number. Returns 0 if
      * the caller does not own the item.
      */
     int countTransientFailure(Claim claim);
+
+    /** Counts an item's earlier attempts that were {@linkplain Claims.Holding.Mark#FAILED_CALL marked} since its last requeue. */
+    int failedCalls(Claim claim);
+
+    /**
+     * Makes the items due that wait for a scheduled retry, and takes that retry off their count. It leaves out deferrals and
+     * {@link #failedCalls}. A null tenant or instance id matches any.
+     */
+    void retryScheduled(String queue, @Nullable String tenant, @Nullable String id);
 
     /**
      * Sums up the live items of registered instances that are requeued or stalled, ordered by queue, requeued ones last.

@@ -31,7 +31,7 @@ final class CallScript {
         Settings settings = Settings.defaults();
         FailurePolicy policy =
                 new FailurePolicy(List.of(), List.of(), List.of(), false, backsOffByInstance, AttemptLimit.NONE);
-        lastCalls = new LastCalls(new ItemFailures(() -> policy, settings, 0), settings, 0);
+        lastCalls = new LastCalls(new ItemFailures(() -> policy, settings), settings, 0);
         lastCalls.serveSeveral(List.of(), 0);
     }
 

@@ -22,13 +22,13 @@ public final class ConsumerSubject implements FailureVerdictTest.Subject {
     public ConsumerSubject(Platform platform, Settings settings) {
         this.platform = platform;
         this.attempts = settings.attempts();
-        this.classifier = new ItemFailures(() -> FailurePolicy.of(null, settings), settings, platform.nanoTime());
+        this.classifier = new ItemFailures(() -> FailurePolicy.of(null, settings), settings);
     }
 
     @Override
     public boolean failed(long entity, Outcome outcome) {
         long now = platform.nanoTime();
-        return switch (classifier.failed(new InstanceQueue(1, "tenant", "instance"), entity, outcome, now, now)) {
+        return switch (classifier.failed(new InstanceQueue(1, "tenant", "instance"), entity, outcome, now)) {
             case UNDECIDED -> false;
             case COUNTED -> countedFailures.merge(entity, 1, Integer::sum) >= attempts;
             case POISON -> true;
@@ -37,6 +37,6 @@ public final class ConsumerSubject implements FailureVerdictTest.Subject {
 
     @Override
     public void succeeded(long entity) {
-        classifier.acknowledged(entity, Outcome.applied(), classifier.failureSequence(), platform.nanoTime());
+        classifier.acknowledged(entity, Outcome.applied(), classifier.failureSequence());
     }
 }

@@ -3,7 +3,6 @@ package dev.fanout.cli;
 
 import static dev.fanout.cli.Application.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
 import dev.fanout.Append;
 import dev.fanout.Children.DiscardResult;
@@ -31,7 +30,7 @@ class DiscardQueueItemTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     @Test
-    void an_unfinished_item_is_refused_with_the_command_of_the_queue(TestDatabase database) throws Exception {
+    void an_item_that_is_dead_or_being_retried_is_discarded(TestDatabase database) throws Exception {
         AtomicInteger failures = new AtomicInteger();
         try (Fanout<Connection> node = Fanout.builder(PostgresStore.of(database.pool(8))).stream(
                         "orders", s -> s.entities("order"))
@@ -52,23 +51,14 @@ class DiscardQueueItemTest {
                     && queue.depths("acme", 1).stream()
                             .anyMatch(depth -> depth.dead() > 0 && depth.items() + depth.dead() == 2));
 
-            String command = "queue discard --tenant=acme work billing";
             for (String id : List.of("dead", "failing")) {
-                assertThatIllegalArgumentException()
-                        .isThrownBy(() -> node.children().discardEvent("work", order(id), 1, TIMEOUT))
-                        .withMessageContaining("`fanout " + command + "`")
-                        .withMessageContaining(
-                                "`fanout parked discard --instance=billing --tenant=acme -- work order " + id + "`");
-                assertThat(run(database, "parked discard --tenant=acme --event-version 1 work order " + id)
-                                .exits(4)
-                                .err())
-                        .contains("nothing was changed", command);
+                run(database, "parked discard --tenant=acme --event-version 1 work order " + id)
+                        .exits(0);
             }
             assertThat(node.children().discardEvent("work", order("done"), 1, TIMEOUT))
                     .isEqualTo(DiscardResult.APPLIED);
-            run(database, command).exits(0);
-            assertThat(queue.dead("acme", "billing", 10))
-                    .noneMatch(dead -> dead.cause().contains("invalid"));
+            assertThat(queue.depths("acme", 1)).allMatch(depth -> depth.items() + depth.dead() == 0);
+            assertThat(queue.instances("acme", 1).get(0).discarded()).isEqualTo(2);
         }
     }
 

@@ -3,6 +3,7 @@ package dev.fanout.testkit.memory;
 
 import dev.fanout.InstanceSpec;
 import dev.fanout.InstanceSpec.Policy;
+import dev.fanout.internal.store.Claims;
 import dev.fanout.internal.store.Claims.Claim;
 import dev.fanout.internal.store.Claims.ClaimKind;
 import dev.fanout.internal.store.Claims.Holding;
@@ -62,6 +63,15 @@ final class ClaimTable {
     /** The attempt at which a filter has rejected each item, and that filter's fingerprint. */
     private final Map<ItemKey, Map.Entry<Integer, String>> rejections = new HashMap<>();
 
+    /** The items that hold back their entities whenever they die of a counted failure. */
+    private final NavigableMap<ItemKey, Boolean> holding = new TreeMap<>();
+
+    /** The attempts of each item that count toward {@code maxAttempts}, if they follow its last requeue. */
+    private final Map<ItemKey, List<Integer>> failedAttempts = new HashMap<>();
+
+    /** The instance queues that had a holding item at their last single claim of a new item, or have had one since. */
+    private final Map<Long, Boolean> noBulkClaims = new HashMap<>();
+
     private final UndoLog undoLog;
     private final QueueTable queues;
 
@@ -119,7 +129,11 @@ final class ClaimTable {
             return itemState != ItemState.DEAD && item.entityNo() == entity;
         }
 
-        private Claim claim() {
+        private ItemKey key() {
+            return new ItemKey(item.instance(), item.no());
+        }
+
+        Claim claim() {
             return new Claim(item.instance(), item.no(), attempts, item.entityNo(), item.version(), 0);
         }
     }
@@ -135,6 +149,7 @@ final class ClaimTable {
                 && queues.items(instanceNo)
                         .headMap(last.getOrDefault(instanceNo, 0L), true)
                         .isEmpty()
+                && !noBulkClaims.containsKey(instanceNo)
                 && of(instanceNo).allMatch(entry -> entry.itemState() == ItemState.DEAD);
     }
 
@@ -143,6 +158,7 @@ final class ClaimTable {
         Set<Long> busy = entities(instanceNo);
         return spec.policy() == Policy.FIFO
                 && !queues.isPaused(instanceNo)
+                && !noBulkClaims.containsKey(instanceNo)
                 && of(instanceNo).allMatch(entry -> entry.itemState() == ItemState.DEAD)
                 && queues.items(instanceNo).headMap(last.getOrDefault(instanceNo, 0L), true).keySet().stream()
                         .allMatch(no -> leaseDeadlines
@@ -207,7 +223,9 @@ final class ClaimTable {
                 .sorted(Comparator.comparing(UnsettledItem::due))
                 .toList()) {
             // A selection accepts a single suspect, so it is asked again.
-            if (claims.size() < capacity && wanted.test(entry) && !(inOrder && isBlocked(entry))) {
+            if (claims.size() < capacity
+                    && wanted.test(entry)
+                    && !(inOrder && (isBlocked(entry) || isHeldBack(entry)))) {
                 Claim claim = markInFlight(entry, until);
                 claims.add(claim);
                 if (selection != null) {
@@ -222,15 +240,53 @@ final class ClaimTable {
             putBehind(instanceNo, now);
         }
         Set<Long> entities = inOrder ? entities(instanceNo) : Set.of();
+        int retries = claims.size();
         waiting(instanceNo, spec.policy())
                 .filter(item -> !entities.contains(item.entityNo()))
                 .limit(capacity - claims.size())
                 .forEach(item -> claims.add(markInFlight(item, until)));
+        if (claims.size() > retries && marked(instanceNo).findAny().isEmpty()) {
+            undoLog.remove(noBulkClaims, instanceNo);
+        }
         inFlight(instanceNo).stream()
                 .mapToLong(QueuedItem::no)
                 .max()
                 .ifPresent(highest -> undoLog.put(last, instanceNo, highest));
         return claims;
+    }
+
+    private Stream<UnsettledItem> marked(long instanceNo) {
+        return ItemKey.of(instanceNo, holding).keySet().stream()
+                .flatMap(key -> Stream.ofNullable(unsettledItems.get(key)));
+    }
+
+    private boolean holdsEntity(UnsettledItem entry) {
+        return holding.containsKey(entry.key()) && retryableAttempts.getOrDefault(entry.key(), 0) == entry.attempts();
+    }
+
+    private boolean isHeldBack(UnsettledItem entry) {
+        return marked(entry.item().instance())
+                .anyMatch(other -> holdsEntity(other)
+                        && other.item().entityNo() == entry.item().entityNo()
+                        && other.item().no() < entry.item().no());
+    }
+
+    /** Puts the due items behind an earlier one of their entity that will take long. */
+    private void holdSuccessors(UnsettledItem first, Instant now) {
+        if (isFifo(first.item().instance())) {
+            waitingItems(first.item().instance())
+                    .filter(entry -> entry.isOf(first.item().entityNo())
+                            && entry.item().no() > first.item().no()
+                            && !entry.due().isAfter(now))
+                    .toList()
+                    .forEach(entry -> put(entry.to(ItemState.BEHIND, now)));
+        }
+    }
+
+    private boolean isFifo(long instanceNo) {
+        return queues.instance(instanceNo)
+                .filter(row -> row.spec().policy() == Policy.FIFO)
+                .isPresent();
     }
 
     private void expireLeases(long instanceNo, int attempts, Instant now) {
@@ -258,9 +314,7 @@ final class ClaimTable {
 
     /** Returns whether the next held item was requeued or retried by hand and not claimed since. */
     boolean isRequeuedNext(long instanceNo) {
-        boolean inOrder = queues.instance(instanceNo)
-                .filter(row -> row.spec().policy() == Policy.FIFO)
-                .isPresent();
+        boolean inOrder = isFifo(instanceNo);
         Predicate<UnsettledItem> byHand = entry -> requeued(entry)
                         .filter(since -> since.attempts() == 0 && !since.scheduled())
                         .isPresent()
@@ -279,12 +333,17 @@ final class ClaimTable {
         List<UnsettledItem> held = of(instanceNo)
                 .filter(entry -> entry.itemState() != ItemState.DEAD)
                 .toList();
-        Set<Long> failing = held.stream()
+        List<UnsettledItem> withHolding = Stream.concat(
+                        held.stream(), marked(instanceNo).filter(this::holdsEntity))
+                .toList();
+        Set<Long> failing = withHolding.stream()
                 .filter(entry -> !entry.cause().isEmpty())
                 .map(entry -> entry.item().entityNo())
                 .collect(Collectors.toSet());
-        Set<Long> decided = held.stream()
+        Set<Long> decided = withHolding.stream()
                 .filter(entry -> entry.failures() > 0
+                        || holdsEntity(entry)
+                        || failedAttempts.containsKey(entry.key())
                         || scheduledRetries.containsKey(
                                 new ItemKey(instanceNo, entry.item().no())))
                 .map(entry -> entry.item().entityNo())
@@ -331,7 +390,7 @@ final class ClaimTable {
 
     private void putBehind(long instanceNo, Instant now) {
         Set<Long> blocked = of(instanceNo)
-                .filter(entry -> entry.itemState() != ItemState.DEAD)
+                .filter(entry -> entry.itemState() != ItemState.DEAD || holdsEntity(entry))
                 .map(entry -> entry.item().entityNo())
                 .collect(Collectors.toSet());
         List<QueuedItem> behind = blocked.isEmpty()
@@ -363,7 +422,7 @@ final class ClaimTable {
         return inOrder.filter(item -> !leaseDeadlines.containsKey(new ItemKey(instanceNo, item.no())));
     }
 
-    private List<QueuedItem> inFlight(long instanceNo) {
+    List<QueuedItem> inFlight(long instanceNo) {
         Map<Long, QueuedItem> items = queues.items(instanceNo);
         return ItemKey.of(instanceNo, leaseDeadlines).keySet().stream()
                 .flatMap(itemKey -> Stream.ofNullable(items.get(itemKey.no())))
@@ -449,16 +508,21 @@ final class ClaimTable {
         if (claim.attempt() == 1 && take(claim).isPresent()) {
             return true;
         }
-        boolean owned = owned(claim).isPresent();
-        if (owned) {
-            ItemKey key = new ItemKey(claim.line(), claim.no());
-            undoLog.remove(unsettledItems, key);
-            undoLog.remove(scheduledRetries, key);
-            undoLog.remove(retryableAttempts, key);
-            undoLog.remove(urgentAttempts, key);
+        Optional<UnsettledItem> owned = owned(claim);
+        owned.ifPresent(entry -> {
+            delete(entry.key());
             releaseNext(claim.line(), claim.entityNo(), now);
-        }
-        return owned;
+        });
+        return owned.isPresent();
+    }
+
+    private void delete(ItemKey key) {
+        undoLog.remove(unsettledItems, key);
+        undoLog.remove(scheduledRetries, key);
+        undoLog.remove(retryableAttempts, key);
+        undoLog.remove(urgentAttempts, key);
+        undoLog.remove(holding, key);
+        undoLog.remove(failedAttempts, key);
     }
 
     /** Applies {@code how} to a claimed item. Returns false if the caller has lost the claim. */
@@ -478,8 +542,64 @@ final class ClaimTable {
             ItemState itemState = update.inFlight() ? ItemState.IN_FLIGHT : ItemState.WAITING;
             put(next.itemState() == ItemState.DEAD ? next : next.to(itemState, now.plus(update.after())));
             releaseNext(claim.line(), claim.entityNo(), now);
+            mark(next, update.mark(), now);
         });
         return owned.isPresent();
+    }
+
+    private void mark(UnsettledItem entry, Holding.Mark mark, Instant now) {
+        boolean dead = entry.itemState() == ItemState.DEAD;
+        if (mark == Holding.Mark.HOLDS_ENTITY && dead && isFifo(entry.item().instance())) {
+            undoLog.put(holding, entry.key(), true);
+            undoLog.put(noBulkClaims, entry.item().instance(), true);
+            holdSuccessors(entry, now);
+        } else if (mark == Holding.Mark.FAILED_CALL && !dead) {
+            List<Integer> attempts = new ArrayList<>(failedAttempts.getOrDefault(entry.key(), List.of()));
+            attempts.add(entry.attempts());
+            undoLog.put(failedAttempts, entry.key(), attempts);
+            holdSuccessors(entry, now);
+        }
+    }
+
+    int failedCalls(Claim claim) {
+        ItemKey key = new ItemKey(claim.line(), claim.no());
+        return (int) failedAttempts.getOrDefault(key, List.of()).stream()
+                .filter(attempt -> attempt > retryableAttempts.getOrDefault(key, 0) && attempt < claim.attempt())
+                .count();
+    }
+
+    /** Makes the items due that wait for a scheduled retry, and takes that retry off their count. */
+    void retryScheduled(long instanceNo, Instant now) {
+        for (UnsettledItem entry : waiting(instanceNo)) {
+            Integer retries = scheduledRetries.get(entry.key());
+            if (retries != null
+                    && entry.due().isAfter(now)
+                    && !entry.cause().equals(Claims.DEFERRED)
+                    && !failedAttempts.getOrDefault(entry.key(), List.of()).contains(entry.attempts())) {
+                undoLog.put(scheduledRetries, entry.key(), Math.max(1, retries - 1));
+                put(entry.to(ItemState.WAITING, now));
+            }
+        }
+    }
+
+    /** Makes the items of erased events due that are dead and hold back their entities, or wait for a scheduled retry. */
+    void requeueErased(ErasureTable erasures, Duration grace, Instant now) {
+        for (UnsettledItem entry : List.copyOf(unsettledItems.values())) {
+            boolean isScheduled = scheduledRetries.containsKey(entry.key());
+            boolean blocks = entry.itemState() == ItemState.DEAD
+                    ? holdsEntity(entry)
+                    : entry.itemState() == ItemState.WAITING
+                            && entry.due().isAfter(now)
+                            && (isScheduled || failedAttempts.containsKey(entry.key()));
+            if (blocks
+                    && erasures.mayQuote(entry.item().entityNo(), entry.item().version(), entry.since(), grace)) {
+                if (isScheduled) {
+                    undoLog.put(scheduledRetries, entry.key(), 1);
+                }
+                put(new UnsettledItem(
+                        entry.item(), ItemState.WAITING, now, entry.attempts(), 0, entry.cause(), entry.since()));
+            }
+        }
     }
 
     Optional<UnsettledItem> owned(Claim claim) {
@@ -538,7 +658,7 @@ final class ClaimTable {
     }
 
     /** Deletes a dead item. Returns false if it is not dead, or has changed since it was listed. */
-    boolean discard(Claim listed) {
+    boolean discard(Claim listed, Instant now) {
         ItemKey key = new ItemKey(listed.line(), listed.no());
         UnsettledItem entry = unsettledItems.get(key);
         if (entry == null
@@ -548,12 +668,18 @@ final class ClaimTable {
                 || queues.instance(listed.line()).isEmpty()) {
             return false;
         }
-        undoLog.remove(unsettledItems, key);
-        undoLog.remove(scheduledRetries, key);
-        undoLog.remove(retryableAttempts, key);
-        undoLog.remove(urgentAttempts, key);
-        queues.countDiscardedItem(listed.line());
+        discard(entry, now);
         return true;
+    }
+
+    /** Deletes a held item that is not in flight, and releases its entity. */
+    void discard(UnsettledItem entry, Instant now) {
+        boolean releases = entry.itemState() != ItemState.DEAD || holding.containsKey(entry.key());
+        delete(entry.key());
+        queues.countDiscardedItem(entry.item().instance());
+        if (releases) {
+            releaseNext(entry.item().instance(), entry.item().entityNo(), now);
+        }
     }
 
     void reject(Claim claim, String fingerprint) {
@@ -607,10 +733,11 @@ final class ClaimTable {
         return requeued;
     }
 
-    int countTransientFailure(Claim claim) {
+    int countTransientFailure(Claim claim, Instant now) {
         if (owned(claim).isEmpty()) {
             return 0;
         }
+        holdSuccessors(owned(claim).orElseThrow(), now);
         ItemKey key = new ItemKey(claim.line(), claim.no());
         int retries = scheduledRetries.getOrDefault(key, 0) + 1;
         undoLog.put(scheduledRetries, key, retries);

@@ -130,6 +130,7 @@ final class MemoryErasures implements Erasures {
     public long clearCauses(Duration grace, int limit) {
         return nodeConnection.write(() -> {
             ErasureTable erasures = database.erasures;
+            database.claims.requeueErased(erasures, grace, database.clock.instant());
             long changed = releaseBlocks(limit)
                     + database.parked.requeueErased(erasures, grace, limit)
                     + database.claims.clearErasedCauses(erasures, limit);

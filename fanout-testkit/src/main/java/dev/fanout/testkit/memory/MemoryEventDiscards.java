@@ -1,15 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.testkit.memory;
 
+import dev.fanout.Children.DiscardResult;
 import dev.fanout.EntityRef;
 import dev.fanout.internal.store.EventDiscards;
 import dev.fanout.internal.store.Layout.Attachment;
 import dev.fanout.internal.store.Lease;
 import dev.fanout.internal.store.Leases;
+import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /** Implements {@link EventDiscards} in memory, where no node runs an earlier release. */
@@ -65,6 +68,42 @@ record MemoryEventDiscards(MemoryDatabase database, NodeConnection nodeConnectio
     }
 
     @Override
+    public DiscardResult discardItems(String queue, EntityRef entity, long version) {
+        return nodeConnection.write(() -> {
+            long entityNo = database.entities.row(entity).map(row -> row.no()).orElse(0L);
+            Predicate<QueueTable.QueuedItem> ofEvent = item -> item.entityNo() == entityNo && item.version() == version;
+            List<Long> instances = database.queues
+                    .instances(queue)
+                    .filter(row -> !row.removed())
+                    .map(QueueTable.InstanceRow::no)
+                    .toList();
+            List<ClaimTable.UnsettledItem> held = instances.stream()
+                    .flatMap(database.claims::of)
+                    .filter(entry -> ofEvent.test(entry.item()))
+                    .toList();
+            if (held.stream().anyMatch(entry -> entry.itemState() == ClaimTable.ItemState.IN_FLIGHT)
+                    || instances.stream()
+                            .anyMatch(
+                                    no -> database.claims.inFlight(no).stream().anyMatch(ofEvent))) {
+                return DiscardResult.NO_ANSWER;
+            }
+            Instant now = database.clock.instant();
+            List<ClaimTable.UnsettledItem> failing = held.stream()
+                    .filter(entry -> !entry.cause().isEmpty() || entry.due().isAfter(now))
+                    .toList();
+            failing.forEach(entry -> database.claims.discard(entry, now));
+            if (!failing.isEmpty()) {
+                return DiscardResult.DISCARDED;
+            }
+            return instances.stream()
+                            .anyMatch(
+                                    no -> database.claims.unsettled(no).stream().anyMatch(ofEvent))
+                    ? DiscardResult.NOT_FAILING
+                    : DiscardResult.APPLIED;
+        });
+    }
+
+    @Override
     public Optional<String> instanceHolding(String queue, EntityRef entity, long version) {
         return nodeConnection.read(() -> database.entities
                 .row(entity)
@@ -76,15 +115,11 @@ record MemoryEventDiscards(MemoryDatabase database, NodeConnection nodeConnectio
     }
 
     private boolean holds(long instance, long entityNo, long version) {
-        return Stream.concat(
-                                database.queues.items(instance).values().stream(),
-                                database.claims.of(instance).map(ClaimTable.UnsettledItem::item))
-                        .anyMatch(item -> item.entityNo() == entityNo && item.version() == version)
-                || database.queues
-                        .blocks
-                        .find(instance, entityNo)
-                        .filter(block -> block.events().containsKey(version))
-                        .isPresent();
+        return database.queues
+                .blocks
+                .find(instance, entityNo)
+                .filter(block -> block.events().containsKey(version))
+                .isPresent();
     }
 
     @Override

@@ -18,6 +18,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** Implements {@link ItemRetries} in memory. */
 record MemoryItemRetries(MemoryDatabase database, NodeConnection nodeConnection) implements ItemRetries {
@@ -38,7 +39,24 @@ record MemoryItemRetries(MemoryDatabase database, NodeConnection nodeConnection)
 
     @Override
     public int countTransientFailure(Claim claim) {
-        return nodeConnection.write(() -> database.claims.countTransientFailure(claim));
+        return nodeConnection.write(() -> database.claims.countTransientFailure(claim, database.clock.instant()));
+    }
+
+    @Override
+    public int failedCalls(Claim claim) {
+        return nodeConnection.read(() -> database.claims.failedCalls(claim));
+    }
+
+    @Override
+    public void retryScheduled(String queue, @Nullable String tenant, @Nullable String id) {
+        nodeConnection.write(() -> {
+            database.queues
+                    .instances(queue)
+                    .filter(row -> tenant == null || tenant.equals(row.spec().tenant()))
+                    .filter(row -> id == null || id.equals(row.spec().id()))
+                    .forEach(row -> database.claims.retryScheduled(row.no(), database.clock.instant()));
+            return true;
+        });
     }
 
     @Override
@@ -60,10 +78,13 @@ record MemoryItemRetries(MemoryDatabase database, NodeConnection nodeConnection)
                                     row.queue(),
                                     requeued,
                                     1,
-                                    row.spec().tenant(),
                                     row.spec().id(),
                                     age,
-                                    entry.cause()))
+                                    entry.cause(),
+                                    database.entities
+                                            .name(entry.item().entityNo())
+                                            .orElseThrow(),
+                                    entry.item().version()))
                             .ifPresent(item -> sums.merge(item, item, MemoryItemRetries::add));
                 }
             }
@@ -142,9 +163,10 @@ record MemoryItemRetries(MemoryDatabase database, NodeConnection nodeConnection)
                 sum.queue(),
                 sum.requeued(),
                 sum.items() + 1,
-                oldest.tenant(),
                 oldest.instance(),
                 oldest.age(),
-                oldest.cause());
+                oldest.cause(),
+                oldest.entity(),
+                oldest.version());
     }
 }

@@ -90,7 +90,7 @@ public @interface FanoutConsumer {
     boolean dropBehind() default false;
 
     /**
-     * The intervals at which dead items are requeued automatically. Requires {@link #stream()}.
+     * The intervals at which a failing item is retried in its place, instead of the default three days. Requires {@link #stream()}.
      *
      * @return comma-separated durations such as {@code 5m, 1h, 6h, 1d}, of which the last repeats; empty for the
      *     default, or {@code none} to ignore the property {@code fanout.retry-schedule}
@@ -113,6 +113,16 @@ public @interface FanoutConsumer {
      * @see dev.fanout.ChildSpec#noRetryOn
      */
     Class<? extends Throwable>[] noRetryOn() default {};
+
+    /**
+     * The number of failed calls after which an item is dead, and its entity's later items pass it. Without it, a failing item is
+     * retried for three days, and they wait. Requires {@link #stream()}.
+     *
+     * @return 1 to 50, or empty for no limit
+     * @see dev.fanout.ChildSpec#maxAttempts(int)
+     * @since 0.13.0
+     */
+    String maxAttempts() default "";
 
     /**
      * Whether each instance is one target, such as a webhook's endpoint. Requires {@link #stream()}.

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.postgres.internal.cursor;
 
+import dev.fanout.Children.DiscardResult;
 import dev.fanout.EntityRef;
 import dev.fanout.internal.store.EventDiscards;
 import dev.fanout.internal.store.Layout.Attachment;
@@ -48,17 +49,35 @@ public record PostgresEventDiscards(StoreContext context) implements EventDiscar
     }
 
     @Override
+    public DiscardResult discardItems(String queue, EntityRef entity, long version) {
+        return context.connectionRunner().transaction("discarding the items of an event", connection -> {
+            try (NamedStatement call =
+                    context.prepare(connection, "jdbc/begin-engine", "jdbc/commit-durably", "cursor/discard-items")) {
+                call.add(context.idleTimeout());
+                bindEvent(call, queue, entity, version);
+                return DiscardResult.valueOf(
+                        call.results().skip(3).all(row -> row.getString(1)).get(0));
+            }
+        });
+    }
+
+    @Override
     public Optional<String> instanceHolding(String queue, EntityRef entity, long version) {
         return context.connectionRunner().autocommit("finding an event in a queue", connection -> {
             try (NamedStatement call = context.prepare(connection, "cursor/read-holding-instance")) {
-                call.set("queue", queue)
-                        .set("tenant", entity.tenant())
-                        .set("type", entity.type())
-                        .set("id", entity.id())
-                        .set("version", version);
+                bindEvent(call, queue, entity, version);
                 return call.results().all(row -> row.getString(1)).stream().findFirst();
             }
         });
+    }
+
+    private static void bindEvent(NamedStatement call, String queue, EntityRef entity, long version)
+            throws SQLException {
+        call.set("queue", queue)
+                .set("tenant", entity.tenant())
+                .set("type", entity.type())
+                .set("id", entity.id())
+                .set("version", version);
     }
 
     @Override

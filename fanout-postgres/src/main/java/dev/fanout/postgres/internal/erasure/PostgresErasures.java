@@ -98,12 +98,14 @@ public final class PostgresErasures implements Erasures {
                     "jdbc/begin-engine",
                     "jdbc/commit-durably",
                     "erasure/sweep-erased-timers",
+                    "erasure/requeue-erased-items",
                     "erasure/clear-erased-causes")) {
                 call.add(storeContext.idleTimeout())
                         .add(EventRowMapper.micros(grace))
                         .add(EventRowMapper.micros(grace))
+                        .add(EventRowMapper.micros(grace))
                         .add(limit);
-                return call.results().skip(OPENING_RESULTS + 1).number();
+                return call.results().skip(OPENING_RESULTS + 2).number();
             }
         });
     }

@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.postgres.internal.queue;
 
+import dev.fanout.EntityRef;
 import dev.fanout.internal.store.Claims;
 import dev.fanout.internal.store.Claims.Claim;
 import dev.fanout.internal.store.Claims.InstanceQueue;
 import dev.fanout.internal.store.ItemRetries;
 import dev.fanout.postgres.internal.jdbc.EventRowMapper;
 import dev.fanout.postgres.internal.jdbc.MultiResults;
+import dev.fanout.postgres.internal.jdbc.NamedStatement;
 import dev.fanout.postgres.internal.jdbc.Parameters;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
 import java.sql.Connection;
@@ -19,6 +21,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /** Reads and counts the retries of items in {@code queue_held}. */
 public record PostgresItemRetries(StoreContext storeContext) implements ItemRetries {
@@ -46,10 +49,33 @@ public record PostgresItemRetries(StoreContext storeContext) implements ItemRetr
 
     @Override
     public int countTransientFailure(Claim claim) {
-        return storeContext.connectionRunner().autocommit("counting a transient failure", connection -> {
-            try (PreparedStatement statement = prepare(connection, "queue/count-transient-failure")) {
+        return count("counting a scheduled retry", "queue/count-transient-failure", claim);
+    }
+
+    @Override
+    public int failedCalls(Claim claim) {
+        return count("reading an item's failed calls", "queue/read-failed-calls", claim);
+    }
+
+    private int count(String action, String name, Claim claim) {
+        return storeContext.connectionRunner().autocommit(action, connection -> {
+            try (PreparedStatement statement = prepare(connection, name)) {
                 Parameters.of(statement).add(claim.line()).add(claim.no()).add(claim.attempt());
                 return (int) MultiResults.of(statement).skip(1).number();
+            }
+        });
+    }
+
+    @Override
+    public void retryScheduled(String queue, @Nullable String tenant, @Nullable String id) {
+        storeContext.connectionRunner().autocommit("retrying items early", connection -> {
+            try (NamedStatement call =
+                    storeContext.prepare(connection, "jdbc/plan-by-index", "queue/retry-scheduled")) {
+                call.set("deferred", Claims.DEFERRED)
+                        .set("queue", queue)
+                        .set("tenant", tenant)
+                        .set("id", id);
+                return call.execute();
             }
         });
     }
@@ -68,10 +94,11 @@ public record PostgresItemRetries(StoreContext storeContext) implements ItemRetr
                                 row.getString(1),
                                 row.getBoolean(2),
                                 row.getLong(3),
-                                row.getString(4),
                                 row.getString(5),
                                 Duration.of(row.getLong(6), ChronoUnit.MICROS),
-                                row.getString(7)));
+                                row.getString(7),
+                                new EntityRef(row.getString(4), row.getString(8), row.getString(9)),
+                                row.getLong(10)));
             }
         });
     }

@@ -3,6 +3,8 @@ package dev.fanout.testkit.contract;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.fanout.Children.DiscardResult;
+import dev.fanout.EntityRef;
 import dev.fanout.InstanceSpec;
 import dev.fanout.InstanceSpec.Policy;
 import dev.fanout.Queue.Depth;
@@ -13,6 +15,7 @@ import dev.fanout.internal.store.Claims.Holding;
 import dev.fanout.internal.store.Claims.InstanceQueue;
 import dev.fanout.internal.store.EventDiscards;
 import dev.fanout.internal.store.LogRecord;
+import dev.fanout.internal.store.Queues.Enqueued;
 import dev.fanout.internal.store.Storage;
 import java.time.Duration;
 import java.time.Instant;
@@ -188,18 +191,147 @@ abstract class ClaimContract<T> extends QueueFixture<T> {
     }
 
     @Test
-    void an_instance_holds_a_waiting_or_dead_event_but_not_an_acknowledged_one() {
+    void an_event_is_discarded_where_it_fails_but_not_while_it_is_in_flight() {
         EventDiscards discards = store.eventDiscards();
         long instanceNo = registerAndEnqueue(InstanceSpec.of("actor"));
-        claims.hold(claim(instanceNo, 1), FAILED);
-        claims.hold(claim(instanceNo, 1), FAILED);
-        claims.acknowledge(claim(instanceNo, 1));
+        long idle = registerAndEnqueue(InstanceSpec.of("idle"));
+        EntityRef a = AppendBuilder.asset("a");
+        assertThat(discards.discardItems(QUEUE, a, 1)).isEqualTo(DiscardResult.NOT_FAILING);
+        List<Claim> first = claim(instanceNo, 1);
+        assertThat(discards.discardItems(QUEUE, a, 1)).isEqualTo(DiscardResult.NO_ANSWER);
+        claims.hold(first, Holding.retry(Duration.ZERO, "down"));
+        List<Claim> second = claim(instanceNo, 1);
+        assertThat(discards.discardItems(QUEUE, a, 1)).isEqualTo(DiscardResult.NO_ANSWER);
+        claims.hold(second, Holding.retry(MINUTE, "down"));
+        assertThat(drain(instanceNo)).containsExactly("b1", "c1", "b2", "c2", "b3", "c3");
+        assertThat(discards.discardItems("other", a, 1)).isEqualTo(DiscardResult.APPLIED);
 
-        assertThat(discards.instanceHolding(QUEUE, AppendBuilder.asset("a"), 1)).contains("actor");
-        assertThat(discards.instanceHolding(QUEUE, AppendBuilder.asset("b"), 1)).isEmpty();
-        assertThat(discards.instanceHolding(QUEUE, AppendBuilder.asset("b"), 2)).contains("actor");
-        assertThat(discards.instanceHolding("other", AppendBuilder.asset("b"), 2))
-                .isEmpty();
+        assertThat(discards.discardItems(QUEUE, a, 1)).isEqualTo(DiscardResult.DISCARDED);
+
+        assertThat(drain(instanceNo)).containsExactly("a2", "a3");
+        assertThat(drain(idle)).hasSize(9);
+        assertThat(store.queues().list(QUEUE, TENANT, 9))
+                .extracting(one -> one.discarded())
+                .containsExactly(1L, 0L);
+        assertThat(discards.discardItems(QUEUE, a, 2)).isEqualTo(DiscardResult.APPLIED);
+        assertThat(discards.instanceHolding(QUEUE, a, 1)).isEmpty();
+    }
+
+    /** Acknowledges what any kind of claim returns, and tries the bulk claims first. */
+    private List<String> drain(long instanceNo) {
+        List<String> names = new ArrayList<>();
+        String id = claims.line(QUEUE, TENANT, "actor").orElseThrow().no() == instanceNo ? "actor" : "idle";
+        while (true) {
+            List<Claim> got = claims.claimInBulk(List.of(instanceNo), 1, MINUTE).claims();
+            got = got.isEmpty()
+                    ? claims.claimNext(List.of(), QUEUE, new Claims.InstanceQueue(instanceNo, TENANT, id), 1, MINUTE)
+                            .claims()
+                    : got;
+            got = got.isEmpty() ? claim(instanceNo, 1) : got;
+            if (got.isEmpty()) {
+                return names;
+            }
+            names.addAll(names(got));
+            claims.acknowledge(got);
+        }
+    }
+
+    @Test
+    void an_exhausted_item_holds_back_its_entity_from_every_kind_of_claim_until_it_is_requeued() {
+        long instanceNo =
+                registerAndEnqueue(InstanceSpec.of("actor"), read(assets(0)).subList(0, 1));
+        claims.hold(claim(instanceNo, 1), Holding.exhausted("broken"));
+        enqueue(new Enqueued(items(instanceNo, read(assets(0)).subList(1, 3)), List.of(), Set.of()));
+        assertThat(drain(instanceNo)).containsExactly("b1", "c1");
+        enqueue(new Enqueued(items(instanceNo, read(assets(0)).subList(3, 9)), List.of(), Set.of()));
+
+        assertThat(drain(instanceNo)).containsExactly("b2", "c2", "b3", "c3");
+        assertThat(claims.dead(List.of(instanceNo), 9)).hasSize(1);
+        assertThat(claims.lines(QUEUE, 0, 9)).as("a poll finds nothing").isEmpty();
+        assertThat(store.queues().backlogs(List.of(instanceNo), 9)).containsEntry(instanceNo, 0);
+
+        claims.requeue(instanceNo, Optional.empty());
+        assertThat(drain(instanceNo)).containsExactly("a1", "a2", "a3");
+    }
+
+    @Test
+    void discarding_an_exhausted_item_releases_its_entity_and_bulk_claims_resume() {
+        long instanceNo = registerAndEnqueue(
+                InstanceSpec.of("actor").inFlight(9), read(assets(0)).subList(0, 7));
+        List<Claim> all = claim(instanceNo, 9);
+        claims.hold(all.subList(1, 7), Holding.retry(Duration.ZERO, null));
+        claims.hold(all.subList(0, 1), Holding.exhausted("broken"));
+        assertThat(drain(instanceNo)).containsExactly("b1", "c1", "b2", "c2");
+        assertThat(claims.lines(QUEUE, 0, 9)).as("a poll finds nothing").isEmpty();
+
+        claims.discard(List.of(claims.dead(List.of(instanceNo), 1).get(0).claim()));
+
+        assertThat(drain(instanceNo)).containsExactly("a2", "a3");
+        enqueue(new Enqueued(items(instanceNo, read(assets(0)).subList(7, 9)), List.of(), Set.of()));
+        claims.acknowledge(claim(instanceNo, 1));
+        assertThat(names(claims.claimInBulk(List.of(instanceNo), 9, MINUTE).claims()))
+                .containsExactly("c3");
+    }
+
+    @Test
+    void an_exhausted_item_holds_again_after_a_counted_failure_but_not_after_a_rejection() {
+        long instanceNo = registerAndEnqueue(InstanceSpec.of("actor"));
+        claims.hold(claim(instanceNo, 1), Holding.exhausted("broken"));
+        claims.requeue(instanceNo, Optional.empty());
+        claims.hold(claim(instanceNo, 1), new Holding(false, Duration.ZERO, true, 1, "as release 0.12 gives up"));
+        assertThat(drain(instanceNo)).containsExactly("b1", "c1", "b2", "c2", "b3", "c3");
+
+        claims.requeue(instanceNo, Optional.empty());
+        claims.hold(claim(instanceNo, 1), Holding.rejected("invalid"));
+
+        assertThat(drain(instanceNo)).containsExactly("a2", "a3");
+    }
+
+    @Test
+    void an_exhausted_item_holds_nothing_back_in_an_unordered_instance() {
+        long instanceNo = registerAndEnqueue(InstanceSpec.of("actor").policy(InstanceSpec.Policy.LIFO));
+        claims.hold(claim(instanceNo, 1), Holding.exhausted("broken"));
+
+        assertThat(drain(instanceNo)).hasSize(8);
+    }
+
+    @Test
+    void failed_calls_are_counted_once_and_afresh_after_a_requeue() {
+        long instanceNo = registerAndEnqueue(InstanceSpec.of("actor"));
+        Holding failedCall = new Holding(false, Duration.ZERO, false, 0, "declined", Holding.Mark.FAILED_CALL);
+        List<Claim> first = claim(instanceNo, 1);
+        claims.hold(first, failedCall);
+        claims.hold(first, failedCall);
+        claims.hold(claim(instanceNo, 1), Holding.retry(Duration.ZERO, "down"));
+        claims.hold(claim(instanceNo, 1), failedCall);
+        List<Claim> fourth = claim(instanceNo, 1);
+        assertThat(store.itemRetries().failedCalls(fourth.get(0))).isEqualTo(2);
+
+        claims.hold(fourth, Holding.rejected("declined"));
+        claims.requeue(instanceNo, Optional.empty());
+        assertThat(store.itemRetries().failedCalls(claim(instanceNo, 1).get(0))).isZero();
+    }
+
+    @Test
+    void only_a_scheduled_retry_of_the_named_instances_is_made_due_and_it_is_not_counted() {
+        long instanceNo =
+                registerAndEnqueue(InstanceSpec.of("actor"), read(assets(0)).subList(0, 1));
+        claims.hold(claim(instanceNo, 1), Holding.retry(Duration.ZERO, "down"));
+        List<Claim> again = claim(instanceNo, 1);
+        store.itemRetries().countTransientFailure(again.get(0));
+        store.itemRetries().countTransientFailure(again.get(0));
+        claims.hold(again, Holding.retry(MINUTE, "down"));
+        store.itemRetries().retryScheduled(QUEUE, TENANT, "other");
+        store.itemRetries().retryScheduled("other", null, null);
+        assertThat(claim(instanceNo, 1)).isEmpty();
+
+        store.itemRetries().retryScheduled(QUEUE, null, "actor");
+
+        List<Claim> early = claim(instanceNo, 1);
+        assertThat(store.itemRetries().countTransientFailure(early.get(0))).isEqualTo(2);
+        claims.hold(early, Holding.retry(MINUTE, Claims.DEFERRED));
+        store.itemRetries().retryScheduled(QUEUE, null, null);
+        assertThat(claim(instanceNo, 1)).isEmpty();
     }
 
     @Test

@@ -5,7 +5,10 @@ import dev.fanout.ConsumerSpec;
 import dev.fanout.Outcome;
 import dev.fanout.Queue;
 import dev.fanout.Queue.Item;
+import dev.fanout.internal.store.Claims;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 
 /**
@@ -50,7 +53,8 @@ final class ConsumerWorkload {
         if (context.isInjectingFaults()) {
             cluster.randomNode()
                     .filter(node -> !node.process().isStopped())
-                    .ifPresent(node -> context.tryRequest(() -> claim(node)));
+                    .ifPresent(node -> context.tryRequest(
+                            context.random().nextInt(20) == 0 ? () -> exhaust(node) : () -> claim(node)));
             context.schedule(context.randomDuration(MAX_INTERVAL), this::claimNext);
         }
     }
@@ -61,6 +65,16 @@ final class ConsumerWorkload {
         if (!items.isEmpty()) {
             scheduleHandling(node, items);
         }
+    }
+
+    /** Settles an item as a consumer does after three days of failures, which no run lasts. */
+    private void exhaust(Node node) {
+        Claims claims = node.store().claims();
+        List<Long> instances =
+                new ArrayList<>(context.queueChecker().instances().keySet());
+        Collections.rotate(instances, context.random().nextInt(instances.size() + 1));
+        List<Claims.Claim> one = claims.claim(instances, 1, LEASE, Integer.MAX_VALUE);
+        claims.hold(one, Claims.Holding.exhausted("java.lang.IllegalStateException: simulated failure"));
     }
 
     /** Schedules the handling of claimed items, sometimes after the lease has expired. */

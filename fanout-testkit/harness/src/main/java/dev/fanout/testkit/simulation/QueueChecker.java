@@ -125,7 +125,7 @@ final class QueueChecker {
     }
 
     /**
-     * Checks that earlier versions are completed, dead, or claimed by the same consumer, which processes them in order.
+     * Checks that earlier versions are completed, given up, or claimed by the same consumer, which processes them in order.
      */
     private void checkOrder(
             InstanceQueue queue, Claim claim, List<Entry> scope, Set<ItemVersion> sameBatch, Claims claims) {
@@ -135,7 +135,7 @@ final class QueueChecker {
                     && before.log().partition() >= queue.firstPartition()
                     && !queue.completed().contains(item)
                     && !sameBatch.contains(item)
-                    && !isDead(claims, claim.line(), item)
+                    && !isGivenUp(claims, claim.line(), item)
                     && !wasSkippedByReattachment(before)) {
                 violated(queue, "received v" + claim.version() + " before " + before);
             }
@@ -150,9 +150,11 @@ final class QueueChecker {
                         .anyMatch(partition -> partition != null && entry.position() < partition.startPosition);
     }
 
-    private static boolean isDead(Claims claims, long queue, ItemVersion item) {
+    /** An item that died of an exception was not given up: only its retries have ended, or it died too early. */
+    private static boolean isGivenUp(Claims claims, long queue, ItemVersion item) {
         return claims.dead(List.of(queue), Integer.MAX_VALUE).stream()
-                .anyMatch(dead -> ItemVersion.of(dead.claim()).equals(item));
+                .anyMatch(dead -> ItemVersion.of(dead.claim()).equals(item)
+                        && !dead.cause().startsWith("java."));
     }
 
     /** Marks items as completed, except those whose claims were lost. */

@@ -31,7 +31,9 @@ final class Consumers {
             new Holding(true, Duration.ZERO, false, 0, null),
             new Holding(false, Duration.ZERO, true, 2, "broken"),
             new Holding(false, Duration.ZERO, true, 3, "still broken"),
-            new Holding(false, Duration.ZERO, true, 0, "hopeless"));
+            new Holding(false, Duration.ZERO, true, 0, "hopeless"),
+            new Holding(false, Duration.ZERO, false, 0, "declined", Holding.Mark.FAILED_CALL),
+            Holding.exhausted("exhausted"));
 
     private Consumers() {}
 

@@ -104,6 +104,7 @@ record ConsumerDefinition(
         ChildSpec<Connection> queue = named.renamedFrom(annotation.renamedFrom())
                 .optional("stream", annotation.stream(), ChildSpec::of)
                 .delay(annotation.delay())
+                .maxAttempts(annotation.maxAttempts())
                 .dropBehind(annotation.dropBehind())
                 .retrySchedule(annotation.retrySchedule())
                 .retryOn(annotation.retryOn())
@@ -195,6 +196,9 @@ record ConsumerDefinition(
         }
         if (one.dropsBehind() != other.dropsBehind()) {
             return "dropBehind";
+        }
+        if (one.maxAttempts() != other.maxAttempts()) {
+            return "maxAttempts";
         }
         if (one.backsOffByInstance() != other.backsOffByInstance()) {
             return "backOffByInstance";

@@ -1,0 +1,13 @@
+-- Makes the items due that wait for a scheduled retry, and takes that retry off their count. A null :tenant or :id matches any.
+-- Reads: all of queue_held_due, so neither healthy instances nor the backlog; queue_instance by primary key
+-- Writes: queue_held · Locks: those rows, except ones that a consumer is claiming
+update ${schema}.queue_held h
+   set due_at = now(), scheduled_retries = greatest(1, h.scheduled_retries - 1)
+ where h.ctid = any (array(
+       select k.ctid from ${schema}.queue_held k
+        cross join lateral (select n.queue, n.tenant, n.id from ${schema}.queue_instance n where n.no = k.instance limit 1) i
+        where k.state = 'WAITING' and k.due_at > now() and k.scheduled_retries > 0 and k.cause <> :deferred
+          and not coalesce(k.attempts = any (k.failed_attempts), false)
+          and i.queue = (select q.no from ${schema}.queue q where q.name = :queue)
+          and coalesce(i.tenant = :tenant::text, true) and coalesce(i.id = :id::text, true)
+          for no key update of k skip locked))
