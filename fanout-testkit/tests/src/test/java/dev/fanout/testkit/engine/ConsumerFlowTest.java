@@ -173,7 +173,7 @@ class ConsumerFlowTest extends VirtualScene {
         time.pass(Duration.ofSeconds(5));
         assertThat(handled).hasSize(20);
         time.pass(MINUTE);
-        assertThat(queue.dead("worker", 1_000)).hasSize(200);
+        assertThat(queue.status("worker").orElseThrow().retrying()).isEqualTo(200);
     }
 
     @Test
@@ -246,16 +246,22 @@ class ConsumerFlowTest extends VirtualScene {
     }
 
     @ParameterizedTest
-    @CsvSource({"poison, good, 6", "good, poison, 8"})
-    void a_poison_item_beside_one_good_item_soon_dies_and_is_reported(String first, String second, int attempts) {
+    @CsvSource({"poison, good", "good, poison"})
+    void a_poison_item_beside_one_good_item_is_not_given_up_and_a_fix_delivers_it(String first, String second) {
         start(InstanceSpec.of("worker"));
         queue.consume(ConsumerSpec.of(this::handle));
         append(fanout, first, second);
         time.pass(Duration.ofSeconds(130));
 
-        assertThat(queue.dead("worker", 9)).hasSize(1);
-        assertThat(calls).containsEntry("poison", attempts);
-        assertThat(givenUp).containsExactly("jobs/worker/poison");
+        assertThat(queue.dead("worker", 9)).isEmpty();
+        assertThat(givenUp).isEmpty();
+        fanout.close();
+        build(time.another()).queue("jobs").consume(ConsumerSpec.of(item -> {
+            handled.add(item.event().entity().id());
+            return Outcome.applied();
+        }));
+        time.pass(MINUTE);
+        assertThat(handled).containsExactlyInAnyOrder("good", "poison");
     }
 
     @ParameterizedTest

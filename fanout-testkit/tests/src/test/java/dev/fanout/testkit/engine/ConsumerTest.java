@@ -107,12 +107,12 @@ class ConsumerTest extends ThreadedScene {
     }
 
     @Test
-    void one_that_fails_while_others_succeed_dies_and_comes_again_when_asked_to() throws Exception {
+    void one_that_is_rejected_dies_and_comes_again_when_asked_to() throws Exception {
         queue.register(InstanceSpec.of("x").inFlight(10));
         Map<String, Boolean> broken = new ConcurrentHashMap<>(Map.of("a", true));
         queue.consume(ConsumerSpec.of(item -> {
             if (broken.containsKey(item.event().entity().id())) {
-                throw new IllegalStateException("no such reviewer");
+                return Outcome.park("no such reviewer");
             }
             return see(item);
         }));
@@ -132,7 +132,7 @@ class ConsumerTest extends ThreadedScene {
     }
 
     @Test
-    void an_item_whose_payload_the_handler_can_not_read_dies_at_once_and_holds_up_no_other() throws Exception {
+    void an_item_whose_payload_the_handler_can_not_read_is_retried_and_holds_up_no_other_entity() throws Exception {
         queue.register(InstanceSpec.of("x"));
         queue.consume(ConsumerSpec.of(item -> {
             if (item.event().entity().id().startsWith("odd")) {
@@ -141,12 +141,11 @@ class ConsumerTest extends ThreadedScene {
             return see(item);
         }));
         change("odd1", "odd2", "b");
-        awaitEmpty();
+        await().atMost(LONG)
+                .until(() -> !seen.isEmpty() && queue.status("x").orElseThrow().retrying() == 2);
         assertThat(seen).containsExactly("x:b1");
-        assertThat(queue.dead("x", 10)).hasSize(2).allSatisfy(dead -> {
-            assertThat(dead.item().attempt()).isEqualTo(1);
-            assertThat(dead.cause()).contains("not a number");
-        });
+        assertThat(queue.status("x").orElseThrow().lastFailure()).contains("not a number");
+        assertThat(queue.dead("x", 10)).isEmpty();
     }
 
     @Test
@@ -200,13 +199,12 @@ class ConsumerTest extends ThreadedScene {
                 };
             default -> see(item);
         }));
-        change("endless", "mute");
-        while (queue.dead("x", 10).size() < 2) {
-            change("b");
-        }
-        assertThat(queue.dead("x", 10))
-                .extracting(Queue.Dead::cause)
-                .anyMatch(cause -> cause.contains("use at most 365 days"));
+        change("endless");
+        await().atMost(LONG).until(() -> queue.status("x").orElseThrow().retrying() == 1);
+        assertThat(queue.status("x").orElseThrow().lastFailure()).contains("use at most 365 days");
+        change("mute", "b");
+        await().atMost(LONG)
+                .until(() -> !seen.isEmpty() && queue.status("x").orElseThrow().retrying() == 2);
         assertThat(seen).contains("x:b1");
     }
 

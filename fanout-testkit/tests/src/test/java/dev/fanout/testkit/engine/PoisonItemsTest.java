@@ -146,7 +146,7 @@ class PoisonItemsTest {
     }
 
     @Test
-    void poison_items_die_on_a_queue_that_has_become_quiet_and_it_stays_healthy() {
+    void poison_items_are_retried_ever_more_rarely_on_a_queue_that_has_become_quiet_and_it_stays_healthy() {
         register(1, Policy.FIFO);
         append("poison", 3);
         append("good", GOOD);
@@ -155,7 +155,11 @@ class PoisonItemsTest {
         assertThat(fanout.status().isHealthy()).isTrue();
 
         time.pass(Duration.ofMinutes(20));
-        assertThat(queue.dead("x0", 10)).hasSize(3);
+        int before = calls;
+        time.pass(Duration.ofMinutes(20));
+        assertThat(calls - before).isBetween(3, 9);
+        assertThat(queue.dead("x0", 10)).isEmpty();
+        assertThat(fanout.status().isHealthy()).isTrue();
     }
 
     @ParameterizedTest

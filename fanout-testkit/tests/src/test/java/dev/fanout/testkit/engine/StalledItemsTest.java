@@ -71,7 +71,7 @@ class StalledItemsTest extends VirtualScene {
 
     @ParameterizedTest
     @CsvSource({"true, false", "true, true", "false, false"})
-    void requeued_poison_items_stay_visible_and_soon_let_later_events_pass(boolean scheduled, boolean timeout) {
+    void requeued_poison_items_stay_visible_and_keep_their_place(boolean scheduled, boolean timeout) {
         start(scheduled ? Duration.ofMinutes(5) : HOUR);
         failUntilDead("a", "b", "c");
         if (scheduled) {
@@ -87,8 +87,8 @@ class StalledItemsTest extends VirtualScene {
             assertThat(problems()).singleElement().asString().contains("dead_queue_items", "refused");
         }
 
-        assertThat(handled).containsExactly("a");
-        assertThat(queue.dead("worker", 10)).hasSize(3);
+        assertThat(handled).isEmpty();
+        assertThat(queue.dead("worker", 10)).isEmpty();
         assertThat(failures).isEqualTo(3 * Settings.defaults().attempts());
         assertThat(fanout.status().isHealthy()).isTrue();
     }

@@ -127,13 +127,15 @@ class TroubledConsumerTest extends QueueScene {
     }
 
     @Test
-    void one_broken_item_after_another_is_judged_on_a_quiet_queue() {
+    void a_broken_item_keeps_its_place_on_a_quiet_queue() {
         broken.addAll(List.of("a/1", "a/2"));
         change("a", "a", "a");
         consume(1);
         time.passUntil(() -> !handled.isEmpty(), Duration.ofMinutes(20));
-        assertThat(queue.dead("x", 10)).hasSize(2);
-        assertThat(handled).containsExactly("a/3");
+        assertThat(handled).isEmpty();
+        broken.clear();
+        time.pass(Duration.ofMinutes(20));
+        assertThat(handled).containsExactly("a/1", "a/2", "a/3");
     }
 
     @ParameterizedTest

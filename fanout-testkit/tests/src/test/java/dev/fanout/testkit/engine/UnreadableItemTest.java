@@ -61,15 +61,17 @@ class UnreadableItemTest extends ThreadedScene {
 
     /** They are claimed together, and would come back together. */
     @Test
-    void one_that_is_too_large_dies_alone() {
+    void one_that_is_too_large_is_retried_alone() {
         unreadable.put(1L, new UnreadableException("too large", null));
         queue.consume(ConsumerSpec.of(item -> {
                     seen.add(item.event().entity().id());
                     return Outcome.applied();
                 })
                 .concurrency(4));
-        await().atMost(LONG).until(() -> !dead.isEmpty());
-        assertThat(dead).containsExactly("x: its event can't be read");
+        await().atMost(LONG)
+                .until(() -> seen.size() == 3 && queue.status("x").orElseThrow().retrying() == 1);
+        assertThat(queue.status("x").orElseThrow().lastFailure()).isEqualTo("its event can't be read");
+        assertThat(dead).isEmpty();
         assertThat(seen).containsExactlyInAnyOrder("b", "c", "d");
     }
 

@@ -75,16 +75,19 @@ class RetryScheduleTest {
     }
 
     @Test
-    void dead_items_follow_the_schedule() {
+    void items_follow_the_schedule() {
         Fanout<Connection> fanout = start(child().queue());
         fanout.queue("work").register(InstanceSpec.of("worker"));
         fanout.queue("work").consume(ConsumerSpec.of(item -> handle(item.event())));
         Engines.append(fanout, "rejected");
         Engines.append(fanout, "failing");
-        awaitRows("select scheduled_retries from fanout.queue_held where state = 'DEAD' order by 1", "0", "1");
+        awaitRows(
+                "select state from fanout.queue_held where state = 'DEAD' or due_at > now() + interval '30 minutes' order by 1",
+                "DEAD",
+                "WAITING");
 
         down = false;
-        database.execute("update fanout.queue_held set held_at = held_at - interval '1 hour'");
+        database.execute("update fanout.queue_held set due_at = due_at - interval '1 hour'");
 
         awaitRows("select cause || attempts from fanout.queue_held", "rejected1");
         assertThat(applied).containsExactly("failing/1");

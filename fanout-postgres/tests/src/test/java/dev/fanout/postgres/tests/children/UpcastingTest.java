@@ -330,7 +330,7 @@ class UpcastingTest {
     }
 
     @Test
-    void a_failing_upcaster_makes_a_queued_item_dead() throws Exception {
+    void a_queued_item_is_retried_after_its_upcaster_fails() throws Exception {
         Fanout<Connection> fanout = start(withQueue(newRelease()));
         Queue queue = fanout.queue("work");
         queue.register(List.of(InstanceSpec.of("consumed"), InstanceSpec.of("claimed")));
@@ -342,13 +342,13 @@ class UpcastingTest {
 
         assertThat(claim(queue, "claimed", 1)).containsExactly(placed("b", 200));
         for (String instance : List.of("consumed", "claimed")) {
-            await().untilAsserted(() -> assertThat(queue.dead(instance, 10))
-                    .singleElement()
-                    .satisfies(dead -> assertThat(dead.cause()).contains("upcaster", "no exchange rate")));
+            await().untilAsserted(() -> assertThat(
+                            queue.status(instance).orElseThrow().lastFailure())
+                    .contains("upcaster", "no exchange rate"));
+            assertThat(queue.dead(instance, 10)).isEmpty();
         }
         failingOrders.clear();
-        assertThat(describe(queue.dead("claimed", 1).get(0).item().event())).isEqualTo(placed("a", 100));
-        queue.requeue("consumed");
+        queue.retryNow("consumed");
         await().untilAsserted(() -> assertThat(view.seen).containsExactly(placed("b", 200), placed("a", 100)));
     }
 
