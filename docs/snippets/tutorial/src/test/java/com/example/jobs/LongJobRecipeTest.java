@@ -10,7 +10,6 @@ import com.example.support.Applications;
 import dev.fanout.Fanout;
 import dev.fanout.Queue;
 import dev.fanout.spring.boot.FanoutConsumer;
-import dev.fanout.spring.boot.FanoutHandler;
 import dev.fanout.spring.boot.OnEvent;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
@@ -18,7 +17,6 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
-import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -35,18 +33,8 @@ class LongJobRecipeTest {
 
     private static final Duration LEASE = Duration.ofSeconds(30);
 
-    /** Fails like the recipe's consumer, with the retries of a handler. */
-    static class AsHandler {
-        final AtomicInteger failures = new AtomicInteger();
-
-        @FanoutHandler("as-handler")
-        void run(Exports.Requested export) {
-            failOnBug(export, failures);
-        }
-    }
-
-    @FanoutConsumer(queue = "patient", stream = "exports", retryOn = Exception.class)
-    static class WithRetryOn {
+    @FanoutConsumer(queue = "limited", stream = "exports", maxAttempts = "2")
+    static class WithLimit {
         final AtomicInteger failures = new AtomicInteger();
 
         @OnEvent
@@ -88,52 +76,19 @@ class LongJobRecipeTest {
     }
 
     @Test
-    void a_bug_kills_an_item_in_half_a_minute_while_a_handler_and_transient_failures_are_still_retried() {
-        try (var application = start(AsHandler.class, WithRetryOn.class)) {
+    void a_job_with_a_bug_is_retried_until_the_fix_unless_max_attempts_ends_it() {
+        try (var application = start(WithLimit.class)) {
             Fanout<?> fanout = application.getBean(Fanout.class);
-            Queue jobs = fanout.queue("export-jobs");
-            publish(application, new Exports.Requested("bug"), new Exports.Requested("network"));
-
-            await().atMost(PATIENCE).pollInterval(Duration.ofMillis(250)).until(() -> {
-                publish(application, new Exports.Requested(UUID.randomUUID().toString()));
-                return !jobs.allDead(10).isEmpty();
-            });
-            int calls = Collections.frequency(started, "bug");
-            // A failure counts only if another job has succeeded since the previous one.
-            assertThat(calls).isGreaterThanOrEqualTo(5);
-            await().atMost(PATIENCE.multipliedBy(2))
-                    .until(() -> Collections.frequency(started, "network") > calls
-                            && application.getBean(AsHandler.class).failures.get() > calls
-                            && application.getBean(WithRetryOn.class).failures.get() > calls);
-
-            assertThat(Collections.frequency(started, "bug")).isEqualTo(calls);
-            assertThat(fanout.queue("patient").allDead(10)).isEmpty();
-            assertThat(jobs.allDead(10))
-                    .map(Queue.Dead::cause)
-                    .singleElement()
-                    .asString()
-                    .contains("a bug");
-
-            fixed = true;
-            jobs.requeueAll();
-            await().atMost(PATIENCE).until(() -> finished.contains("bug"));
-        }
-    }
-
-    @Test
-    void a_job_that_fails_alone_is_dead_only_after_undecided_for() {
-        Duration undecidedFor = Duration.ofSeconds(3);
-        try (var application = application()
-                .run(
-                        "--fanout.undecided-for=" + undecidedFor,
-                        "--fanout.retry-backoff=20ms",
-                        "--fanout.retry-backoff-cap=100ms")) {
-            Queue jobs = application.getBean(Fanout.class).queue("export-jobs");
-            long begin = System.nanoTime();
             publish(application, new Exports.Requested("bug"));
 
-            await().atMost(PATIENCE).until(() -> !jobs.allDead(10).isEmpty());
-            assertThat(Duration.ofNanos(System.nanoTime() - begin)).isGreaterThan(undecidedFor);
+            await().atMost(PATIENCE)
+                    .until(() -> !fanout.queue("limited").allDead(10).isEmpty()
+                            && Collections.frequency(started, "bug") > 2);
+            assertThat(application.getBean(WithLimit.class).failures).hasValue(2);
+            assertThat(fanout.queue("export-jobs").allDead(10)).isEmpty();
+
+            fixed = true;
+            await().atMost(PATIENCE).until(() -> finished.contains("bug"));
         }
     }
 
