@@ -163,11 +163,26 @@ final class QuietPhase {
     /** Lets an earlier node give up on the event, in seconds instead of the default 15 minutes. */
     private void park() {
         Settings impatient = Settings.defaults().attempts(1).undecidedFor(Duration.ofSeconds(1));
+        if (work.call == Call.HANDLE) {
+            failManually(application.node(true).settings(impatient));
+            return;
+        }
         try (Fanout<MemoryTransaction> node =
                 start(application.node(work.isOfQueue()).settings(impatient))) {
             application.inject(work.call, Symptom.EXCEPTION);
             application.append(node);
             time.pass(Duration.ofSeconds(10));
+        }
+    }
+
+    /** A consumer would retry the item for three days. */
+    private void failManually(FanoutBuilder<MemoryTransaction> builder) {
+        try (Fanout<MemoryTransaction> node = builder.build()) {
+            node.queue(CHILD).register(InstanceSpec.of(WORKER).filter(WORKER));
+            node.start();
+            application.append(node);
+            time.pass(Duration.ofSeconds(10));
+            node.queue(CHILD).fail(node.queue(CHILD).claim(1, POLL_INTERVAL), "simulated failure");
         }
     }
 
