@@ -474,7 +474,7 @@ tests:
           - exp_labels: {job: "shop", child: "search", severity: "critical"}
             exp_annotations:
               summary: "The filter of an instance of search is failing"
-              description: Run fanout queue depths search. Fix the filter, then requeue what it parked.
+              description: Run fanout queue depths search. Fix the filter. Requeue what it parked if the retries have ended.
       - {alertname: FanoutQueueFilterFailing, eval_time: 90m, exp_alerts: *filter}
 
   - name: FanoutQueueUnconsumed is quiet when healthy, fires, and stays firing

@@ -199,7 +199,7 @@ groups:
           severity: critical
         annotations:
           summary: "The filter of an instance of {{ $labels.child }} is failing"
-          description: Run fanout queue depths {{ $labels.child }}. Fix the filter, then requeue what it parked.
+          description: Run fanout queue depths {{ $labels.child }}. Fix the filter. Requeue what it parked if the retries have ended.
 
       # Exclude a queue whose consumers may be offline, such as devices.
       - alert: FanoutQueueUnconsumed

@@ -129,6 +129,7 @@ create table fanout.queue_block (
     tenant            text not null,
     cause             text not null,
     scheduled_retries integer not null default 0,
+    automatic         boolean not null default false,
     PRIMARY KEY (instance, entity_no),
     FOREIGN KEY (entity_no, tenant) REFERENCES fanout.entity(no, tenant),
     FOREIGN KEY (instance, tenant) REFERENCES fanout.queue_instance(no, tenant) ON DELETE CASCADE
@@ -214,6 +215,8 @@ create table fanout.queue_held (
     urgent_attempt    integer,
     rejected_by       text,
     rejected_attempt  integer,
+    holds_entity      boolean not null default false,
+    failed_attempts   integer[],
     PRIMARY KEY (instance, no),
     FOREIGN KEY (entity_no, tenant) REFERENCES fanout.entity(no, tenant),
     FOREIGN KEY (instance, tenant) REFERENCES fanout.queue_instance(no, tenant) ON DELETE CASCADE,
@@ -224,7 +227,9 @@ CREATE INDEX queue_held_dead ON fanout.queue_held USING btree (instance, held_at
 CREATE INDEX queue_held_due ON fanout.queue_held USING btree (instance, state, due_at) WHERE due_at IS NOT NULL;
 CREATE INDEX queue_held_entity ON fanout.queue_held USING btree (instance, entity_no, no) WHERE state <> 'DEAD'::text;
 CREATE INDEX queue_held_flight ON fanout.queue_held USING btree (instance, entity_no, no) WHERE state = 'IN_FLIGHT'::text;
+CREATE INDEX queue_held_holding ON fanout.queue_held USING btree (instance, entity_no, no) WHERE holds_entity;
 CREATE INDEX queue_held_reference ON fanout.queue_held USING btree (entity_no) WHERE tenant IS NOT NULL;
+CREATE TRIGGER release_entity AFTER DELETE ON fanout.queue_held FOR EACH ROW WHEN (old.holds_entity) EXECUTE FUNCTION fanout.release_entity();
 
 -- function follow (V3)
 -- Lets the next event of entities come, where what it waited behind is settled.
@@ -399,7 +404,7 @@ AS $function$
     select p_item.held_at < now() - p_age and p_item.failures = 0 and p_item.cause <> 'deferred by the handler' and p_item.attempts < 32
 $function$;
 
--- function claim_instance (V39, V50)
+-- function claim_instance (V39, V50, V64)
 -- Claims items of one instance in any state. It replaces claim_line, and follows the same protocol.
 -- p_attempts: the number of failures that make an item dead · p_age: see may_retry_early; null for due items only
 -- p_kind: ANY; FIRST for items without a cause; RETRY for items with a cause, except suspects; SUSPECT for RETRY and one suspect.
@@ -407,6 +412,7 @@ $function$;
 -- Returns nothing while another claim reads the instance. MUST NOT wait for any row: the caller holds rows of other instances, and a
 -- transaction that settles items of several instances would deadlock with it.
 -- As in V39, with a probe for each item.
+-- As in V50, and keeps the later items of an entity behind a dead item that holds it back.
 CREATE OR REPLACE FUNCTION fanout.claim_instance(p_instance bigint, p_most integer, p_lease interval, p_attempts integer, p_kind text, p_age interval, OUT instance bigint, OUT no bigint, OUT attempt integer, OUT entity_no bigint, OUT version bigint, OUT failures integer, OUT suspect boolean, OUT early interval)
  RETURNS SETOF record
  LANGUAGE plpgsql
@@ -420,6 +426,7 @@ declare
     v_count  integer;
     v_died   bigint[];
     v_far    integer;
+    v_holds  boolean := false; -- whether a dead item may hold back its entity
 begin
     select i.policy, i.in_flight into v_line from fanout.queue_instance i where i.no = p_instance and i.removed_at is null;
     if not found then
@@ -470,6 +477,10 @@ begin
         return;
     end if;
 
+    if v_flight.items[pg_catalog.cardinality(v_flight.items)] = fanout.no_bulk_claims() then
+        v_holds := exists (select from fanout.queue_held h where h.instance = p_instance and h.holds_entity);
+    end if;
+
     -- 2. Claim held items by due time. In a FIFO instance, claim only the first item of an entity.
     return query
     with due as materialized (
@@ -487,7 +498,8 @@ begin
                    and not exists (select from fanout.queue_held b
                                     where b.instance = p_instance and b.entity_no = h.entity_no and b.state = 'WAITING' and b.no < h.no)
                    and not exists (select from fanout.queue_held b
-                                    where b.instance = p_instance and b.entity_no = h.entity_no and b.state = 'IN_FLIGHT'))
+                                    where b.instance = p_instance and b.entity_no = h.entity_no and b.state = 'IN_FLIGHT')
+                   and not (v_holds and exists (select from fanout.holding_items(p_instance, h.entity_no) b where b.no < h.no offset 0)))
          order by h.due_at, h.no limit v_room for no key update skip locked)
     update fanout.queue_held h
        set state = 'IN_FLIGHT', due_at = now() + p_lease, attempts = h.attempts + 1
@@ -503,7 +515,8 @@ begin
 
     -- 3. In a FIFO instance, move items behind a held item of their entity, so that later claims need not skip them.
     for round in 1 .. 10 loop
-        exit when v_line.policy <> 'FIFO' or not exists (select from fanout.queue_held h where h.instance = p_instance and h.state <> 'DEAD');
+        exit when v_line.policy <> 'FIFO'
+               or not (v_holds or exists (select from fanout.queue_held h where h.instance = p_instance and h.state <> 'DEAD'));
         with line as materialized (
             select q.no, q.entity_no
               from fanout.next_items(p_instance, 'FIFO', v_flight.floor, 0, pg_catalog.cardinality(v_flight.items) + 4 * v_room + 100) q
@@ -513,10 +526,17 @@ begin
             select h.entity_no from fanout.queue_held h
              where h.instance = p_instance and h.due_at is not null and h.entity_no in (select l.entity_no from line l)
                for no key update skip locked
+        ), dead as materialized (
+            select b.entity_no from line l
+             cross join lateral (select k.entity_no from fanout.queue_held k
+                                  where k.instance = p_instance and k.entity_no = l.entity_no
+                                    and k.holds_entity and k.retryable_attempt = k.attempts
+                                    for no key update skip locked) b
+             where v_holds
         ), gone as (
             delete from fanout.queue_item q
              where q.ctid = any (array(select i.place from fanout.items_by_number(p_instance,
-                   array(select l.no from line l where l.entity_no in (select f.entity_no from first f))) i))
+                   array(select l.no from line l where l.entity_no in (select f.entity_no from first f union all select d.entity_no from dead d))) i))
             returning q.*
         )
         insert into fanout.queue_held (instance, no, entity_no, version, enqueued_at, attempts, failures, state, tenant)
@@ -539,7 +559,8 @@ begin
                and (v_line.policy <> 'FIFO'
                     or l.entity_no not in (select unnest(v_busy))
                        and not exists (select from fanout.queue_held h
-                                        where h.instance = p_instance and h.entity_no = l.entity_no and h.state <> 'DEAD'))
+                                        where h.instance = p_instance and h.entity_no = l.entity_no and h.state <> 'DEAD')
+                       and not (v_holds and exists (select from fanout.holding_items(p_instance, l.entity_no) offset 0)))
              limit v_room
         ), gone as (
             delete from fanout.queue_flight f
@@ -554,7 +575,8 @@ begin
         ), added as (
             insert into fanout.queue_flight (instance, step, floor, items, until)
             select p_instance, g.step + 1, case v_line.policy when 'FIFO' then (select min(l.no) from line l) else 0 end,
-                   (select pg_catalog.array_agg(f.no order by f.no) from flies f), (select pg_catalog.array_agg(f.until order by f.no) from flies f)
+                   (select pg_catalog.array_agg(f.no order by f.no) from flies f) || case when v_holds then array[fanout.no_bulk_claims()] end,
+                   (select pg_catalog.array_agg(f.until order by f.no) from flies f)
               from gone g
         )
         select p_instance, f.no, 1, f.entity_no, f.version, 0, false, interval '0' from free f;

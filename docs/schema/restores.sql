@@ -318,8 +318,9 @@ begin
 end
 $function$;
 
--- function highest_number (V44)
+-- function highest_number (V44, V64)
 -- The highest number of a table's identity column that the data refers to. sequence_marks describes p_sample.
+-- As before, and ignores no_bulk_claims.
 CREATE OR REPLACE FUNCTION fanout.highest_number(p_table text, p_sample integer)
  RETURNS bigint
  LANGUAGE plpgsql
@@ -365,7 +366,7 @@ begin
     when 'queue_item' then
         return (select max(greatest((select max(q.no) from fanout.queue_item q where q.instance = i.no),
                                     (select max(h.no) from fanout.queue_held h where h.instance = i.no),
-                                    (select greatest(f.floor - 1, (select max(n) from pg_catalog.unnest(f.items) n))
+                                    (select greatest(f.floor - 1, (select max(n) from pg_catalog.unnest(f.items) n where n < fanout.no_bulk_claims()))
                                        from fanout.queue_flight f where f.instance = i.no order by f.step desc limit 1)))
                   from (select no from fanout.queue_instance order by no desc limit p_sample) i);
     when 'rollup_part' then

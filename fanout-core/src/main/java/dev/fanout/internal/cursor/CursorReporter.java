@@ -95,9 +95,9 @@ public final class CursorReporter implements HangListener {
     }
 
     /** A handler can request any pause, but a store cannot hold any time. */
-    private static FailedEvent describe(Event event, Duration pause, boolean suspect) {
+    private static FailedEvent describe(Event event, Duration pause, boolean suspect, boolean holds) {
         Duration retryIn = Duration.ofNanos(AsyncCalls.nanos(pause));
-        return new FailedEvent(event.entity(), event.type(), event.version(), retryIn, suspect);
+        return new FailedEvent(event.entity(), event.type(), event.version(), retryIn, suspect, holds);
     }
 
     private static String name(@Nullable Event event) {
@@ -122,13 +122,20 @@ public final class CursorReporter implements HangListener {
      * Reports a failed attempt that is retried after {@code pause}. Tolerates a cause whose message throws.
      *
      * @param alone whether the record's entity is the only one of the partition that fails
+     * @param holds whether the record holds the partition
      */
-    void failed(Outcome failedOutcome, String explanation, @Nullable LogRecord record, Duration pause, boolean alone) {
+    void failed(
+            Outcome failedOutcome,
+            String explanation,
+            @Nullable LogRecord record,
+            Duration pause,
+            boolean alone,
+            boolean holds) {
         failures++;
         Throwable cause = failedOutcome instanceof Outcome.Failed thrown ? thrown.cause() : null;
         boolean suspect = alone && cause != null && FailureKind.of(cause) != FailureKind.LIKELY_OUTAGE;
         Event event = record == null ? null : record.event();
-        FailedEvent described = event == null ? null : describe(event, pause, suspect && !event.erased());
+        FailedEvent described = event == null ? null : describe(event, pause, suspect && !event.erased(), holds);
         if (takesLists && event == null && pause.isZero()) {
             // The status MUST NOT show this failure: the events are repeated singly at once, and may all succeed.
             listFailed(failedOutcome);
@@ -210,7 +217,7 @@ public final class CursorReporter implements HangListener {
         store(
                 "a call was interrupted and does not return; it has run for " + elapsed,
                 Kind.HANGING,
-                event == null ? null : describe(event, Duration.ZERO, true));
+                event == null ? null : describe(event, Duration.ZERO, true, false));
         node.listener().hanging(child, partition, elapsed);
     }
 

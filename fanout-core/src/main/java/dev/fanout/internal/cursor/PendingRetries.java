@@ -30,6 +30,9 @@ final class PendingRetries {
             "The rebuild cannot tell poison events from an outage, because no later event"
                     + " succeeds. Restore the store, fix the handler, or let it return Outcome.park for these events.";
 
+    /** A join's event is suspect, and the status shows an error, once it has held the partition this often. */
+    private static final int HELD_ATTEMPTS = 5;
+
     private final OwnedPartition partition;
     private final RetryTracker tracker;
     private final Backoff backoff;
@@ -106,7 +109,7 @@ final class PendingRetries {
             // The first line stays the summary.
             cause = cause.replaceFirst("(?m)$", "\n" + UNDECIDED);
         }
-        reporter.failed(failure, cause, record, wait, tracker.size() == 1);
+        reporter.failed(failure, cause, record, wait, tracker.size() == 1, false);
     }
 
     Optional<Duration> nextRetryIn() {
@@ -119,14 +122,18 @@ final class PendingRetries {
                 ? Map.of()
                 : Map.of(record.entityNo(), record.event().version());
         Duration length = extendPause(failure, ++pauses);
-        reporter.failed(failure, tracker.policy().explain(failure), record, length, false);
+        reporter.failed(failure, tracker.policy().explain(failure), record, length, false, false);
         return NextStep.after(length);
     }
 
     /** Pauses a partition that an event holds. Records that the filter settles meanwhile do not reset the backoff. */
-    void hold(Outcome failure, LogRecord record, int attempts) {
-        pauses = attempts - 1;
-        pause(failure, record);
+    void hold(Outcome failure, LogRecord record, int attempts, boolean byJoin) {
+        pauses = attempts;
+        // A tombstone too, or no operator could release the partition.
+        pausedBy = Map.of(record.entityNo(), record.event().version());
+        Duration length = extendPause(failure, attempts);
+        reporter.failed(
+                failure, tracker.policy().explain(failure), record, length, byJoin && attempts >= HELD_ATTEMPTS, true);
     }
 
     /** Calls that overlap count as one attempt, and the pause that ends last applies. */

@@ -25,8 +25,6 @@ public record FailureState(int attempts, int counted, Set<Fact> facts) {
         OTHERS_SUCCEED,
         /** A call that began after the event's previous failure has succeeded. */
         SUCCESS_SINCE_LAST,
-        /** No other event fails, and one of the same batch has succeeded. */
-        ALONE_IN_BATCH,
         /** There was too little traffic to decide for all of {@code undecidedFor}. */
         QUIET_TOO_LONG,
         RETRIES_BEHIND,

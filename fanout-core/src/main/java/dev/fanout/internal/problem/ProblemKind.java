@@ -54,7 +54,8 @@ public enum ProblemKind {
             Deliveries fail with an exception that points to the code or the event, such as a `NullPointerException`,
             a value too long for its column or an optimistic-lock conflict.
             The gauge `fanout_store_down` counts this kind too.
-            Remedy: Fix the handler or filter. fanout retries, and may park an event that keeps failing. A strict child's
+            Remedy: Fix the handler or filter. fanout retries, and may park an event that keeps failing. If the child joins
+            entities, the event holds its partition instead, and the problem names the command that gives it up. A strict child's
             line can [precede its order](failures.md#keep-a-strict-order): let the handler insert the missing row."""),
     STUCK(Rule.ERROR, """
             The lag does not fall, because the handler hangs or is too slow. The cause names a recent failure, if any.
@@ -200,7 +201,7 @@ public enum ProblemKind {
             Remedy: Take a thread dump, or raise the lease."""),
     QUEUE_FILTER_FAILING(Rule.ERROR_BUT_HEALTHY, """
             An instance lacks events, because its filter function fails.
-            Remedy: Fix the function, and requeue what it parked."""),
+            Remedy: Fix the function. Requeue what it parked if the retries have ended."""),
     QUEUE_LOST_RECORDS(Rule.ERROR_BUT_HEALTHY, """
             An instance missed events, because they expired under `dropBehind` before it read them.
             Remedy: Repair what its consumer missed. Then run `fanout resolve queue_lost_records QUEUE`."""),

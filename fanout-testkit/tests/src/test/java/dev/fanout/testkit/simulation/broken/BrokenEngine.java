@@ -54,9 +54,9 @@ enum BrokenEngine {
 
     UNREAD_RECORDS_EXPIRE(
             "retention removes the unread records of every child",
-            "dev.fanout.internal.retention.DropBehindDeclarations",
-            "child.dropsBehind()",
-            "true"),
+            "dev.fanout.internal.engine.Housekeeping",
+            "ChildSpec::dropsBehind",
+            "child -> true"),
 
     RETRY_OVERTAKES(
             "a suspect passes the events that were rolled back with it",
@@ -84,6 +84,13 @@ enum BrokenEngine {
             "dev.fanout.internal.dispatch.HoldPolicy",
             "now - outage.began < longestNanos",
             "false",
+            Use.APPEND_ORDER),
+
+    POISON_NOT_HELD(
+            "other entities pass a poison event of a joining child",
+            "dev.fanout.internal.dispatch.HoldPolicy",
+            "mayBeNeeded && ",
+            "false && ",
             Use.APPEND_ORDER),
 
     BROKEN_ORDER_FORGOTTEN(
@@ -248,8 +255,14 @@ enum BrokenEngine {
     ITEM_FAILURE_HIDDEN(
             "a consumer does not store a failure that it does not count",
             "dev.fanout.internal.consumer.OutcomeRecorder",
-            "FailureVerdict.COUNTED, cause);",
-            "FailureVerdict.COUNTED, verdict == FailureVerdict.COUNTED ? cause : null);"),
+            "failureBackoff.delay(deliveries), cause);",
+            "failureBackoff.delay(deliveries), null);"),
+    EXHAUSTED_ITEM_OVERTAKEN(
+            "a queue delivers an entity's later event although the retries of an earlier one have ended",
+            "dev.fanout.testkit.memory.ClaimTable",
+            "entry.itemState() != ItemState.DEAD || holdsEntity(entry)",
+            "entry.itemState() != ItemState.DEAD",
+            Use.QUEUES),
     RETRIED_ITEM_OVERTAKEN(
             "a queue delivers an entity's later event while an earlier one is in retry backoff",
             "dev.fanout.testkit.memory.ClaimTable",
