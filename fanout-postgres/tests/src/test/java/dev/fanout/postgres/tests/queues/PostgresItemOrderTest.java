@@ -14,12 +14,10 @@ import org.junit.jupiter.api.Tag;
 @Tag("long")
 class PostgresItemOrderTest extends ItemOrderContract<Connection> {
 
-    private final TestDatabase database;
     private final HikariDataSource pool;
 
     PostgresItemOrderTest(TestDatabase database) {
         database.reset();
-        this.database = database;
         this.pool = database.pool(6);
     }
 
