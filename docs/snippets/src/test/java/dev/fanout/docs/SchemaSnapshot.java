@@ -122,6 +122,8 @@ final class SchemaSnapshot {
             for (Path file : files.sorted(Comparator.comparingInt(SchemaSnapshot::version))
                     .toList()) {
                 String sql = Files.readString(file).replace("${schema}", "fanout");
+                // A released migration cannot change, so its wrong comment is corrected here.
+                sql = sql.replace("Only the owner has the privilege to run it.", "Only the owner may run its setval.");
                 Matcher create = CREATE.matcher(sql);
                 while (create.find()) {
                     Matcher statement = STATEMENT.matcher(sql).region(create.end(1), sql.length());

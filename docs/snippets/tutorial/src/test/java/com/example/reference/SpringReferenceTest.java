@@ -162,7 +162,7 @@ class SpringReferenceTest {
 
     @Test
     void only_the_handler_that_declares_it_drops_behind() {
-        try (var application = start("reference/children.md", OrderStatistics.class, Confirmations.class)) {
+        try (var application = start("reference/projections.md", OrderStatistics.class, Confirmations.class)) {
             publish(application, ADA);
             drain(application);
 
@@ -170,7 +170,7 @@ class SpringReferenceTest {
             assertThat(database.column("select child from fanout.attachment where drop_behind"))
                     .containsExactly("statistics");
             assertThat(database.column("select name from fanout.stream where retention = '14 days'"))
-                    .containsExactly("order");
+                    .containsExactly("orders");
         }
     }
 

@@ -146,7 +146,7 @@ class DocumentsTest {
                 """);
         // The module for Boot 4 runs this test from a subdirectory.
         Path docs = Path.of(Files.isDirectory(Path.of("../../docs")) ? "../../docs" : "../../../docs");
-        String page = Files.readString(docs.resolve("reference/document-triggers.md"));
+        String page = Files.readString(docs.resolve("reference/documents.md"));
         Properties shown = new Properties();
         shown.load(new StringReader(
                 page.split("(?s)### Trees.*?```properties", 2)[1].split("```", 2)[0]));
