@@ -69,7 +69,7 @@ class DocumentsTest {
 
     @Test
     void no_page_of_the_reference_or_the_recipes_has_more_than_3000_words() throws IOException {
-        List<String> longer = List.of("problems.md", "configuration.md", "failures.md");
+        List<String> longer = List.of("problems.md", "configuration.md");
         for (Path page : SnippetsTest.documents()) {
             if ((page.getParent().endsWith("reference") || page.getParent().endsWith("recipes"))
                     && !longer.contains(page.getFileName().toString())) {
@@ -78,6 +78,14 @@ class DocumentsTest {
                         .isLessThanOrEqualTo(3_000);
             }
         }
+    }
+
+    @Test
+    void the_page_on_failures_has_fewer_than_2500_words() throws IOException {
+        String page = Files.readString(ROOT.resolve("docs/reference/failures.md"));
+        assertThat(page.strip().split("\\s+", -1).length)
+                .as("words in failures.md, including code")
+                .isLessThan(2_500);
     }
 
     @Test
