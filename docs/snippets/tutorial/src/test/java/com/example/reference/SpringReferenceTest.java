@@ -270,7 +270,7 @@ class SpringReferenceTest {
     /** Starts the beans with the first properties of the page, if one is given. */
     private ConfigurableApplicationContext start(@Nullable String page, Class<?>... beans) {
         return Applications.of(database, beans)
-                .properties(page == null ? new String[0] : Applications.properties(page))
+                .properties(page == null ? new String[0] : Applications.allProperties(page))
                 .initializers(starting -> starting.getBeanFactory().registerSingleton("remote", remote))
                 .run();
     }

@@ -9,6 +9,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.context.ApplicationContext;
@@ -49,15 +50,22 @@ public final class Applications {
         return block(page, "properties").lines().toArray(String[]::new);
     }
 
+    /** Returns the lines of every block of properties on a page below {@code docs}. */
+    public static String[] allProperties(String page) {
+        return blocks(page, "properties").flatMap(String::lines).toArray(String[]::new);
+    }
+
     /** Returns the first code block of a language on a page below {@code docs}. */
     public static String block(String page, String language) {
+        return blocks(page, language).findFirst().orElseThrow();
+    }
+
+    private static Stream<String> blocks(String page, String language) {
         try {
             return Pattern.compile("(?s)```" + language + "\n(.*?)```")
                     .matcher(Files.readString(Path.of("..", "..", page)))
                     .results()
-                    .findFirst()
-                    .orElseThrow()
-                    .group(1);
+                    .map(block -> block.group(1));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
