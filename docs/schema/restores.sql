@@ -379,7 +379,7 @@ $function$;
 
 -- function refuse_writes (V44)
 -- Fails, and makes later writes fail too. Each refused write uses up numbers, so a sequence would otherwise catch up while another
--- transaction still holds a number that is taken. Only the owner has the privilege to run it.
+-- transaction still holds a number that is taken. Only the owner may run its setval.
 -- Every release treats an SQLSTATE of class 53 as an outage of the database.
 CREATE OR REPLACE FUNCTION fanout.refuse_writes()
  RETURNS void

@@ -6,6 +6,7 @@ import dev.fanout.Outcome;
 import dev.fanout.Queue.Item;
 import dev.fanout.Queue.Settled;
 import dev.fanout.Settings;
+import dev.fanout.internal.bridge.HandlerEntry;
 import dev.fanout.internal.failure.FailurePolicy;
 import dev.fanout.internal.runtime.Backoff;
 import dev.fanout.internal.store.Claims;
@@ -139,6 +140,7 @@ public final class ItemSettler {
         if (!policy.limit().isDeclared()
                 || item.event().erased()
                 || !(failure instanceof Outcome.Failed failed)
+                || !HandlerEntry.wasEntered(failure)
                 || Set.of(FailureKind.OUTAGE, FailureKind.UNDECODABLE).contains(FailureKind.of(failed.cause()))) {
             return Optional.empty();
         }

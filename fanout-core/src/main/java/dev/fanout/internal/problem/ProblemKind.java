@@ -77,11 +77,11 @@ public enum ProblemKind {
     PARKED_EVENTS(Rule.VARIES_BUT_HEALTHY, """
             An entity's event failed, so fanout holds it back with that entity's later events. Other entities
             continue. It is only a warning while every parked entity waits for an [automatic retry](failures.md), which by
-            default follows a transient failure, or any exception of a `@FanoutHandler`. A child with
+            default follows every exception for three days. A child with
             [`maxAttempts`](failures.md#stop-after-n-attempts) parks an entity at its first failure, and the wait for its
             fallback is a warning too.
             Remedy: Run `fanout parked list`, fix the cause, and [requeue or
-            discard](failures.md#requeue-or-discard-parked-events)."""),
+            discard](recovery.md#requeue-or-discard-parked-events)."""),
     ORDER_NOT_STRICT(Rule.RUNTIME_WARNING, """
             Events can pass each other despite a [strict order](failures.md#keep-a-strict-order), because a stream was
             repartitioned, or an entity was parked without the option.
@@ -94,11 +94,11 @@ public enum ProblemKind {
             prevent the warning, or `joins(false)` if the child joins nothing."""),
     RETENTION_NEAR(Rule.WARNING_BUT_UNHEALTHY, """
             A child or queue that declares `dropBehind` is about to lose an unread event, which has used 80% of the
-            [retention](children.md#retention).
+            [retention](projections.md#retention).
             Remedy: Let it catch up, or deploy it without `dropBehind`."""),
     LOG_HELD(Rule.RUNTIME_WARNING, """
             The log grows, because a child or queue instance has not read records that are older than the
-            [retention](children.md#retention). A handler that was removed without a detach does that too. Nothing is lost.
+            [retention](projections.md#retention). A handler that was removed without a detach does that too. Nothing is lost.
             Remedy: Resume it or let it catch up. If it is obsolete, detach the child or remove the instance. If it may miss
             events, declare `dropBehind`."""),
     HISTORY_HELD(Rule.RUNTIME_WARNING, """
@@ -113,7 +113,7 @@ public enum ProblemKind {
             child or record. The starter names a default stream after its entity type, such as `order`.
             Remedy: Use the name that the problem suggests, or set the stream's `entities`."""),
     HIBERNATE_CACHE(Rule.ADVICE, """
-            A [loader](document-loaders.md#spring-boot) reads Hibernate's second-level cache, so its documents can be
+            A [loader](documents.md#a-loader-in-spring-boot) reads Hibernate's second-level cache, so its documents can be
             stale.
             Remedy: Set `CacheRetrieveMode.BYPASS` on sessions that you open and on queries that have their own
             cache mode, and find natural ids with a query. Then raise the `revision`."""),
@@ -177,7 +177,8 @@ public enum ProblemKind {
             The old generation keeps serving, because a blue/green switch would lose events or their effects.
             Remedy: [Requeue, cancel or force the switch](rebuild.md#when-the-switch-is-blocked)."""),
     DEAD_QUEUE_ITEMS(Rule.ERROR_BUT_HEALTHY, """
-            Items are dead because their handler failed, or are requeued and have not succeeded yet.
+            Items are dead because their handler failed, or are requeued and have not succeeded yet. In a FIFO queue, an
+            item whose retries have ended holds back its entity.
             Remedy: Run `fanout queue dead`, fix the cause, and requeue or discard."""),
     UNCONSUMED_QUEUE(Rule.RUNTIME_WARNING, """
             Items accumulate, because an instance has had no consumer for 5 minutes.
@@ -271,7 +272,7 @@ public enum ProblemKind {
     DOCUMENT_TRIGGER(Rule.ERROR, """
             Documents can be stale, because triggers are missing, disabled or outdated, or their owner lacks
             privileges.
-            Remedy: [Install](document-triggers.md#triggers) them with the SQL from `Documents.triggerSql`, enable them, or
+            Remedy: [Install](document-operations.md#triggers) them with the SQL from `Documents.triggerSql`, enable them, or
             make the owner an appender. A refresh follows."""),
     DOCUMENT_LEFTOVER(Rule.ADVICE, """
             A table has triggers that the definition no longer needs. The warning is withheld while another version
@@ -280,7 +281,7 @@ public enum ProblemKind {
             Remedy: Run the `drop function … cascade` that it gives, unless a named node, a planned deploy or a
             rollback needs the triggers."""),
     DOCUMENT_DEFINITION(Rule.ERROR, """
-            The definition no longer fits the database, or a [policy](document-triggers.md#row-level-security) or missing
+            The definition no longer fits the database, or a [policy](document-operations.md#row-level-security) or missing
             privilege stops loading.
             Remedy: Correct the definition, the tables or the role."""),
     DOCUMENT_FAILED(Rule.ERROR, """
@@ -302,23 +303,23 @@ public enum ProblemKind {
             Remedy: Create the index that the problem gives, or replace a grouped subquery with a lateral one."""),
     DOCUMENT_QUERY(Rule.ADVICE, """
             A subquery has a clause such as `LIMIT` that may span documents, or the query reads a table
-            [recursively](document-triggers.md#trees) and its lookup does not.
+            [recursively](documents.md#trees) and its lookup does not.
             Remedy: Check that your lookups find all that a change affects."""),
     DOCUMENT_VERSION(Rule.ADVICE, """
-            The server is [newer than this release knows](document-triggers.md#what-fanout-can-derive), so only the sweep
+            The server is [newer than this release knows](documents.md#what-fanout-can-derive), so only the sweep
             checks the derived lookups.
             Remedy: Upgrade fanout."""),
     DOCUMENT_FUNCTION(Rule.ADVICE, """
             Documents can be stale, because the query calls a function that may read other tables.
             Remedy: Watch those tables, and name the function in `unwatched`."""),
     DOCUMENT_POLICY(Rule.ADVICE, """
-            A table has [row-level security](document-triggers.md#row-level-security), which can hide rows from a query, a
+            A table has [row-level security](document-operations.md#row-level-security), which can hide rows from a query, a
             lookup or a loader.
             Remedy: Check that the role sees every row to publish; if not, give it `BYPASSRLS` or a policy
             `using (true)`. Only then call `allowRowSecurity()`, because a hidden row then counts as deleted, and its
             document is deleted from the stores."""),
     DOCUMENT_DRIFT(Rule.RUNTIME_WARNING, """
-            The [sweep](document-refresh.md#the-sweep) found a difference that no recorded change explains. The warning
+            The [sweep](document-operations.md#the-sweep) found a difference that no recorded change explains. The warning
             ends after ten minutes and one pass without another.
             Remedy: Look for writes under `session_replication_role = replica`, a table that is not watched, a
             missing event, or an aggregate without `order by`."""),

@@ -224,7 +224,7 @@ record ConsumerDefinition(
         EventRoutes invocable = methods(bean, DeclaredBean.targetClass(target)).invocableOn(bean, target, methods);
         SkippedItems skipped = new SkippedItems(fanout, bean, queue.name());
         ConsumerSpec.Handler handler = target instanceof ConsumerSpec.Handler own
-                ? own
+                ? item -> ProxyEntry.call(own, () -> own.handle(item))
                 : item -> {
                     Event event = item.event();
                     erasures.check(event);
