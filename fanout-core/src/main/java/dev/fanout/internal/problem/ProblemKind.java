@@ -54,9 +54,9 @@ public enum ProblemKind {
             Deliveries fail with an exception that points to the code or the event, such as a `NullPointerException`,
             a value too long for its column or an optimistic-lock conflict.
             The gauge `fanout_store_down` counts this kind too.
-            Remedy: Fix the handler or filter. fanout retries, and may park an event that keeps failing. If the child joins
-            entities, the event holds its partition instead, and the problem names the command that gives it up. A strict child's
-            line can [precede its order](failures.md#keep-a-strict-order): let the handler insert the missing row."""),
+            Remedy: Fix the handler or filter. fanout retries, and may park the event. A join holds its partition instead,
+            until the event succeeds or you give it up. If a line [precedes its order](failures.md#keep-a-strict-order),
+            let the handler insert the missing row."""),
     STUCK(Rule.ERROR, """
             The lag does not fall, because the handler hangs or is too slow. The cause names a recent failure, if any.
             Remedy: Raise the `concurrency` if the problem advises that. Otherwise look for a hanging call in the

@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import dev.fanout.Append;
 import dev.fanout.Appended;
 import dev.fanout.Applied;
+import dev.fanout.CodecException;
 import dev.fanout.Event;
 import dev.fanout.Fanout;
 import dev.fanout.testkit.memory.MemoryTransaction;
@@ -29,7 +30,12 @@ class FilteredRebuildTest extends ShelfScene {
                 .filter("even", event -> event.version() % 2 == 0)
                 .filter("own", own)
                 .child("to-audit", c -> c.of("assets").filter("even").stream("audit"))
-                .child("shelf", c -> c.of("audit").filter("own").selfGated(shelf)));
+                .child(
+                        "shelf",
+                        c -> c.of("audit")
+                                .filter("own")
+                                .noRetryOn(CodecException.class)
+                                .selfGated(shelf)));
         changeMany(fanout, 1, 6);
         awaitDrained(fanout);
         assertThat(shelf.contents()).isEqualTo(EVEN);
