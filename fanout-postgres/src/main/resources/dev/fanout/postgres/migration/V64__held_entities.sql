@@ -86,7 +86,8 @@ $$;
 create trigger release_entity after delete on ${schema}.queue_held
     for each row when (old.holds_entity) execute function ${schema}.release_entity();
 
-grant execute on function ${schema}.holding_items, ${schema}.no_bulk_claims, ${schema}.put_behind, ${schema}.hold_entity to public;
+grant execute on function ${schema}.holding_items, ${schema}.no_bulk_claims, ${schema}.put_behind, ${schema}.hold_entity,
+    ${schema}.release_entity to public;
 
 -- As in V50, and keeps the later items of an entity behind a dead item that holds it back.
 create or replace function ${schema}.claim_instance(

@@ -6,12 +6,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.fanout.Children;
 import dev.fanout.Fanout;
 import dev.fanout.Outcome;
+import dev.fanout.internal.store.Attachments;
 import dev.fanout.internal.store.Storage;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.postgres.tests.kit.Engines;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
-import java.lang.reflect.Proxy;
+import dev.fanout.testkit.internal.Parts;
 import java.sql.Connection;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Tag;
@@ -45,14 +46,10 @@ class ChildListingTest {
                 .close();
     }
 
-    @SuppressWarnings("unchecked")
     private static Storage<Connection> beforeAttachments(Storage<Connection> store, Runnable action) {
-        return (Storage<Connection>) Proxy.newProxyInstance(
-                Storage.class.getClassLoader(), new Class<?>[] {Storage.class}, (proxy, method, arguments) -> {
-                    if (method.getName().equals("attachments")) {
-                        action.run();
-                    }
-                    return method.invoke(store, arguments);
-                });
+        return Parts.intercept(store, Attachments.class, "all", call -> {
+            action.run();
+            return call.proceed();
+        });
     }
 }

@@ -5,6 +5,7 @@ import dev.fanout.internal.store.Leases;
 import dev.fanout.internal.store.Leases.Survey;
 import dev.fanout.internal.store.Notifications;
 import dev.fanout.internal.store.Storage;
+import dev.fanout.testkit.internal.Parts;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
@@ -34,7 +35,7 @@ final class Stores {
                             survey.requestedRebuilds())
                     : result;
         });
-        return replacing(store, "leases", leases);
+        return Parts.with(store, Leases.class, leases);
     }
 
     /** Returns a store that wraps its receiver of notifications as one that was written for 0.10 would. */
@@ -46,7 +47,7 @@ final class Stores {
                             withoutStreamNumbers((Notifications.Listener) arguments[0])
                         })
                         : call(store.notifications(), method, arguments));
-        return replacing(store, "wakes", wakes);
+        return Parts.with(store, Notifications.class, wakes);
     }
 
     private static Notifications.Listener withoutStreamNumbers(Notifications.Listener receiver) {
@@ -55,13 +56,6 @@ final class Stores {
                 (self, method, arguments) -> method.getName().equals("published") && method.isDefault()
                         ? InvocationHandler.invokeDefault(self, method, arguments)
                         : call(receiver, method, arguments));
-    }
-
-    @SuppressWarnings("unchecked")
-    private static Storage<Connection> replacing(Storage<Connection> store, String name, Object part) {
-        return proxy(
-                Storage.class,
-                (self, method, arguments) -> method.getName().equals(name) ? part : call(store, method, arguments));
     }
 
     private static <I> I proxy(Class<I> type, InvocationHandler handler) {
