@@ -86,7 +86,8 @@ public final class DefaultRepartition implements Repartition {
             if (keepsOrder && layout.receivesFrom(child, stream)) {
                 throw new IllegalStateException("stream '" + stream.name() + "' cannot be repartitioned: child '"
                         + child.declared() + "' declares joins(true) or strictOrder(), and several partitions keep no"
-                        + " order across entities. Deploy the child without that option first, or detach it");
+                        + " order across entities. The child has to run once without that option first: deploy it so, or"
+                        + " detach it");
             }
         }
     }

@@ -95,10 +95,13 @@ final class ParkedProblemFinder {
                     + (retried.automatic() + retried.others()) + " entities.";
         }
         if (limit != null) {
-            remedy += " After " + count(limit.calls(), "failed call") + " (maxAttempts), "
+            remedy += " After " + count(limit.calls(), "counted failure") + " (maxAttempts), "
                     + (limit.hasFallback()
                             ? "an event goes to the fallback, and a retry or requeue then runs only the fallback."
-                            : "an event stays parked, and each requeue allows one more call.");
+                            : "an event stays parked, and each requeue allows one more call.")
+                    + " A failure before the handler's method, such as an undecodable payload, never counts: the event stays"
+                    + " parked once its retries end. A lock timeout, lost connection or shutdown in the delivery's transaction"
+                    + " counts only after undecidedFor.";
         }
         return Optional.of(ProblemKind.PARKED_EVENTS.problem(needsOperator, name, summary, cause, remedy));
     }

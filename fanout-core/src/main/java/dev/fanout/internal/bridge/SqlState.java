@@ -40,6 +40,14 @@ public enum SqlState {
                 .orElseThrow();
     }
 
+    /**
+     * Returns whether a code shows a lock timeout, the loss of an open connection, a shutdown, or a read-only server after a failover.
+     * Unlike a statement timeout or a deadlock, these do not depend on what the transaction does.
+     */
+    public static boolean interruptsTransaction(@Nullable String code) {
+        return String.valueOf(code).matches("55P03|08(?!001|004|P01)...|57P0[123]|25006");
+    }
+
     /** Returns whether the failure usually ends by itself. */
     public boolean isTransient() {
         return this == UNAVAILABLE || this == READ_ONLY || this == CONFLICT || this == CANCELED;

@@ -28,6 +28,8 @@ import dev.fanout.internal.topology.LazyGenerationProjection;
 import dev.fanout.internal.topology.StrictOrderValidator;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
+import java.util.UUID;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -56,6 +58,10 @@ public final class CursorReporter implements HangListener {
     private HandlerTimes.@Nullable Meter meter;
     private int failures;
     private boolean namedEvent;
+    private @Nullable UUID lastFailed;
+
+    /** Whether records were settled without a success since the last failure. */
+    private boolean progressed;
 
     /** The lists that have failed since an event last failed alone. */
     private int failedLists;
@@ -131,7 +137,11 @@ public final class CursorReporter implements HangListener {
             Duration pause,
             boolean alone,
             boolean holds) {
-        failures++;
+        UUID id = record == null ? null : record.event().id();
+        // If the last event was parked or discarded, another one's failure is a first failure.
+        failures = progressed && !Objects.equals(id, lastFailed) ? 1 : failures + 1;
+        lastFailed = id;
+        progressed = false;
         Throwable cause = failedOutcome instanceof Outcome.Failed thrown ? thrown.cause() : null;
         boolean suspect = alone && cause != null && FailureKind.of(cause) != FailureKind.LIKELY_OUTAGE;
         Event event = record == null ? null : record.event();
@@ -242,6 +252,11 @@ public final class CursorReporter implements HangListener {
                 position.getAsLong(),
                 records,
                 cause);
+    }
+
+    /** Records that records were settled without a success, as by parking. */
+    void progressed() {
+        progressed = true;
     }
 
     /** Reports recovery, if an attempt had failed. */

@@ -262,7 +262,8 @@ public final class OrderMonitor {
                 "If the child joins entities, fix the cause first. If a line precedes its order and fails on a foreign key, let"
                         + " the line's handler insert the missing row and the order's upsert it, or the rebuild fails that way too."
                         + " Then run `fanout rebuild " + RemedyTemplate.CHILD
-                        + "`, and declare strictOrder to prevent this. If the child joins nothing, declare joins(false), or"
+                        + "`. To make other tenants' failures hold the partition too, declare joins(true), or joins = \"true\" in an"
+                        + " annotation; strictOrder lets no event pass at all. If the child joins nothing, declare joins(false), or"
                         + " joins = \"false\" in an annotation, or run `fanout resolve order_broken "
                         + IncompleteRebuilds.subject(RemedyTemplate.CHILD, attachment.generation())
                         + "` for now.");

@@ -45,6 +45,7 @@ final class PendingRetries {
     private @Nullable Deadline pause;
     private int pauses;
     private long seenSettled;
+    private long seenAcknowledged;
 
     PendingRetries(
             OwnedPartition partition,
@@ -164,6 +165,13 @@ final class PendingRetries {
         seenSettled = settled;
         pauses = progressed ? 0 : pauses;
         return progressed && tracker.size() == 0;
+    }
+
+    /** Returns whether calls have acknowledged more events, and no entity fails. */
+    boolean recordSuccesses(long acknowledged) {
+        boolean succeeded = acknowledged != seenAcknowledged;
+        seenAcknowledged = acknowledged;
+        return succeeded && tracker.size() == 0;
     }
 
     /** Returns whether an event has failed and waits for its retry, alone or with the whole partition. */

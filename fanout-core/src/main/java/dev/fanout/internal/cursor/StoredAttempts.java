@@ -97,7 +97,9 @@ final class StoredAttempts {
         slot.setHistory(request, count.failures());
         if (limit.isDeclared() && !slot.record().event().erased()) {
             String summary = limit.hasFallback() ? count.summary() : null;
-            slot.setLimitState(summary == null ? null : FailureText.shortened(summary, MAX_CAUSE), !count.retryable());
+            slot.setLimitState(
+                    summary == null ? null : FailureText.shortened(summary, MAX_CAUSE),
+                    !count.retryable() && count.failures() > 0);
         }
     }
 }

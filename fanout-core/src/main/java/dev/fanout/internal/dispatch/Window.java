@@ -66,6 +66,7 @@ public final class Window {
     private long retryBytes;
     private long unsavedBytes;
     private long settledCount;
+    private long acknowledgedCount;
     private boolean urgent;
 
     /** Creates an empty window. With {@code latestOnly}, an event supersedes its entity's waiting one. */
@@ -241,6 +242,7 @@ public final class Window {
             EntityQueue entity = entityOf(slot);
             entity.storedVersion = gates.getOrDefault(entity.entityNo, entity.storedVersion);
             slot.disposition = dispositionOf(outcomes.get(call.settled));
+            acknowledgedCount++;
             slot.forEach(one -> settle(entity, one));
         }
     }
@@ -439,6 +441,11 @@ public final class Window {
     /** Returns how many records were ever settled. */
     public synchronized long settledCount() {
         return settledCount;
+    }
+
+    /** Returns how many events calls have ever acknowledged. Parked and filtered records are settled without a call. */
+    public synchronized long acknowledgedCount() {
+        return acknowledgedCount;
     }
 
     /** Returns whether the records up to a {@link #settledCount} are saved. */

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  * Counts the failures of the event for which an entity is parked, and ends its attempts at an {@link AttemptLimit}.
  *
  * <p>A checkpoint adds {@link dev.fanout.internal.store.Cursors.Blocked#attempts} to the count, for every child. A failure of another version starts
- * afresh. The failures that an earlier release has stored count as one. An erasure removes the summary, and the count of a child with a limit.
+ * afresh, and so does one that ends the retries with 0 attempts. The failures that an earlier release has stored count as one. An erasure removes the summary, and the count of a child with a limit.
  */
 public interface EventAttempts {
 
@@ -35,7 +35,7 @@ public interface EventAttempts {
     Optional<Count> count(Attachment attachment, long entityNo);
 
     /**
-     * Ends the attempts of the events that have reached a limit, or whose last failure is not retryable. It ignores an event whose
+     * Ends the attempts of the events that have reached a limit, or that have a count and are not retryable. It ignores an event whose
      * failures only an earlier release has stored. It depends on stored facts alone, so any node may repeat it.
      *
      * <p>With a fallback, it stores the summary, requests a requeue unless a request is pending, and starts the automatic retries

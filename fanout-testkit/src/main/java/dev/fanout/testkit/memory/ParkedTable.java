@@ -206,10 +206,12 @@ final class ParkedTable {
             }
             Tally count = Objects.requireNonNull(counts.get(parkedKey));
             Instant since = entry.undecided() ? Objects.requireNonNullElse(count.undecidedSince(), now) : null;
-            undoLog.put(
-                    counts,
-                    parkedKey,
-                    new Tally(entry.version(), count.failures() + entry.attempts(), count.summary(), since));
+            boolean endsUncounted = entry.attempts() == 0
+                    && !entry.retryable()
+                    && known != null
+                    && known.cause().retryable();
+            int failures = endsUncounted ? 0 : count.failures() + entry.attempts();
+            undoLog.put(counts, parkedKey, new Tally(entry.version(), failures, count.summary(), since));
             int others = entry.automatic() ? 0 : otherFailures.getOrDefault(parkedKey, MAX_OTHER_FAILURES) + 1;
             if (entry.automatic() || (known != null && entry.retryable() && others <= MAX_OTHER_FAILURES)) {
                 undoLog.put(otherFailures, parkedKey, others);
@@ -484,7 +486,7 @@ final class ParkedTable {
             PendingRequest request = row.requestCount();
             if (limit.hasFallback()
                     && count.summary() == null
-                    && (isUsedUp || !row.cause().retryable())) {
+                    && (isUsedUp || (count.failures() > 0 && !row.cause().retryable()))) {
                 undoLog.put(
                         counts,
                         key,

@@ -3,6 +3,7 @@
 -- :answered holds the numbers of the executed requests (0 for none). :automatic marks the failures that start automatic retries.
 -- A retry is a single attempt, so only the fifth other failure in a row ends the automatic retries: a later event may fail just once.
 -- The event's own count starts afresh with each version (see EventAttempts).
+-- It also starts afresh if a failure ends the retries without counting, so that no fallback follows.
 -- An event that a filter has rejected has no count, and so no event_version: no release ends its attempts or starts its fallback.
 -- :undecided marks the failures of the database. The first in a row stores its time, and any other failure clears it.
 -- Writes: parked_entity (upsert by primary key) · Locks: those rows, in the order of their entities as in request-parked-action.sql: no deadlock
@@ -18,7 +19,9 @@ select :attachment, :partition, n.entity_no, n.version, n.cause, n.attempts, n.a
 on conflict (attachment, entity_no) do update
    set version = excluded.version, cause = excluded.cause, attempts = b.attempts + excluded.attempts,
        last_tried_at = excluded.last_tried_at, event_version = excluded.event_version, rejected_by = excluded.rejected_by,
-       event_attempts = excluded.attempts + case when b.event_version = excluded.version then b.event_attempts
+       event_attempts = excluded.attempts + case when excluded.attempts = 0 and excluded.retryable_attempt is null
+                                                      and b.retryable_attempt = b.attempts then 0
+                                                 when b.event_version = excluded.version then b.event_attempts
                                                  when b.version = excluded.version and b.rejected_by is null then 1 else 0 end,
        summary = case when b.event_version = excluded.event_version then b.summary end,
        undecided_version = excluded.undecided_version,

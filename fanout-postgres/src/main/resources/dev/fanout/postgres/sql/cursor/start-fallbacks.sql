@@ -10,5 +10,5 @@ update ${schema}.parked_entity b
        select k.entity_no from ${schema}.parked_entity k
         where k.attachment = :attachment and k.entity_no between :first_entity and :last_entity and k.partition = :partition
           and k.event_version = k.version and k.summary is null
-          and (k.event_attempts >= :calls or k.retryable_attempt is distinct from k.attempts)
+          and (k.event_attempts >= :calls or k.event_attempts > 0 and k.retryable_attempt is distinct from k.attempts)
         order by k.entity_no for no key update))

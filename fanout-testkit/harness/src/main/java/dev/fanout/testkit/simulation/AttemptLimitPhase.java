@@ -305,7 +305,7 @@ final class AttemptLimitPhase {
                 throw new OutageException("the target is down", null);
             } else if (script.failure() == Failure.UNDECODABLE_FIRST && call <= UNCOUNTED_CALLS) {
                 return HandlerEntry.before(() -> {
-                    throw new CodecException("an unknown constant", new UnsupportedOperationException());
+                    throw new CodecException("an unknown constant", new IllegalArgumentException());
                 });
             } else if (script.failure() == Failure.LOCKED_FIRST && call <= UNCOUNTED_CALLS) {
                 String message = isTransactional ? "locked" : model.failed(entry, false);

@@ -40,7 +40,8 @@ class AttemptLimitProblemTest extends VirtualScene {
             assertThat(problem.kind()).isEqualTo("parked_events");
             assertThat(problem.severity()).isEqualTo(Severity.WARNING);
             assertThat(problem.remedy())
-                    .contains("After 3 failed calls (maxAttempts), an event goes to the fallback")
+                    .contains("After 3 counted failures (maxAttempts), an event goes to the fallback")
+                    .contains("undecodable payload, never counts", "counts only after undecidedFor")
                     .doesNotContain("three days");
         });
         time.pass(MINUTE.multipliedBy(3));
@@ -51,7 +52,7 @@ class AttemptLimitProblemTest extends VirtualScene {
     @ValueSource(booleans = {false, true})
     void the_warning_becomes_an_error_without_a_fallback(boolean scheduled) {
         start(child -> (scheduled ? child.retrySchedule(MINUTE) : child).maxAttempts(2));
-        String limit = "After 2 failed calls (maxAttempts), an event stays parked, and each requeue allows one";
+        String limit = "After 2 counted failures (maxAttempts), an event stays parked, and each requeue allows one";
 
         assertThat(problems()).singleElement().satisfies(problem -> {
             assertThat(problem.severity()).isEqualTo(Severity.WARNING);
@@ -73,7 +74,7 @@ class AttemptLimitProblemTest extends VirtualScene {
 
         assertThat(meanwhile).singleElement().satisfies(problem -> {
             assertThat(problem.severity()).isEqualTo(Severity.WARNING);
-            assertThat(problem.remedy()).contains("After 1 failed call (maxAttempts)");
+            assertThat(problem.remedy()).contains("After 1 counted failure (maxAttempts)");
         });
         assertThat(problems()).isEmpty();
     }

@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.fanout.Append;
 import dev.fanout.ChildSpec;
 import dev.fanout.Children.DiscardResult;
+import dev.fanout.CodecException;
 import dev.fanout.DeliveryContext;
 import dev.fanout.Event;
 import dev.fanout.EventType;
@@ -29,6 +30,7 @@ import dev.fanout.internal.store.Layout.Attachment;
 import dev.fanout.internal.store.Storage;
 import dev.fanout.postgres.tests.kit.Warnings;
 import java.net.ConnectException;
+import java.net.SocketTimeoutException;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Arrays;
@@ -364,7 +366,7 @@ abstract class MaxAttemptsScenarios<T> extends MaxAttemptsFixture<T> {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"55P03", "08006", "57P01", "25P03", "25006", "57014", "40P01"})
+    @ValueSource(strings = {"55P03", "08006", "57P01", "25006"})
     void an_outage_of_the_deliverys_transaction_does_not_count(String state) throws Exception {
         handler = event -> name(event).equals("7/1") && callsOf(event) < 5 ? failInSql(state) : Outcome.applied();
         start(withFallback(true, 2).retrySchedule(SOON));
@@ -377,7 +379,17 @@ abstract class MaxAttemptsScenarios<T> extends MaxAttemptsFixture<T> {
     }
 
     @ParameterizedTest
-    @CsvSource({"false, 55P03", "false, 08006", "true, 23505", "true, 42P01", "true, 08001"})
+    @CsvSource({
+        "false, 55P03",
+        "false, 08006",
+        "true, 23505",
+        "true, 42P01",
+        "true, 08001",
+        "true, 57014",
+        "true, 40P01",
+        "true, 25P03",
+        "true, 53100"
+    })
     void other_failures_of_sql_count(boolean transactional, String state) throws Exception {
         handler = event -> failInSql(state);
         start(withFallback(transactional, 2).retrySchedule(SOON));
@@ -386,6 +398,53 @@ abstract class MaxAttemptsScenarios<T> extends MaxAttemptsFixture<T> {
 
         awaitFallbacks("7/1");
         assertThat(attempts("7/1")).containsExactly(1, 2);
+    }
+
+    @Test
+    void a_connection_that_the_handlers_timeout_ends_counts() throws Exception {
+        handler = event -> {
+            try {
+                new CountDownLatch(1).await();
+                return Outcome.applied();
+            } catch (InterruptedException timeout) {
+                throw new SQLException("an I/O error", "08006", new SocketTimeoutException());
+            }
+        };
+        start(withFallback(true, 1).timeout(Duration.ofSeconds(1)).retrySchedule(NEVER));
+
+        append("7");
+
+        awaitFallbacks("7/1");
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1})
+    void a_listed_failure_before_the_method_gives_up_at_once_without_a_fallback(int earlier) throws Exception {
+        handler = this::decline;
+        if (earlier > 0) {
+            start(withFallback(true, 3).retrySchedule(NEVER));
+        }
+        ChildSpec<T> undecodable = typed(true, OldPayment.class).maxAttempts(3).noRetryOn(CodecException.class);
+        if (earlier == 0) {
+            start(undecodable);
+        }
+        node.inTransaction(
+                tx -> node.append(tx, Append.to(order("7")).eventJson("order.paid", "{\"by\": \"WALLET\"}")));
+        awaitParked("7", earlier);
+        if (earlier > 0) {
+            start(undecodable);
+            requeue("7");
+        }
+        await().until(() -> gaveUp.contains("7/1"));
+
+        // A new owner hands exhausted events to the fallback before it executes a request.
+        start(withFallback(true, 3).retrySchedule(SOON));
+        calls.clear();
+        assertThat(fallbacks).isEmpty();
+        requeue("7");
+
+        awaitFallbacks("7/1");
+        assertThat(attempts("7/1")).containsExactly(1, 2, 3);
     }
 
     @Test
@@ -1002,11 +1061,10 @@ abstract class MaxAttemptsScenarios<T> extends MaxAttemptsFixture<T> {
         }
     }
 
-    /** Returns a child with typed handlers, whose {@code noRetryOn} matches a failure to decode. */
+    /** Returns a child with typed handlers. */
     private ChildSpec<T> typed(boolean transactional, Class<?> payload) {
         EventType<?> paid = EventType.of("order.paid", payload);
-        ChildSpec<T> child =
-                ChildSpec.<T>named(CHILD).of("orders").maxAttempts(1).noRetryOn(RuntimeException.class);
+        ChildSpec<T> child = ChildSpec.<T>named(CHILD).of("orders").maxAttempts(1);
         Consumer<Event> called = event -> calls.add(new Call(name(event), Fanout.attempt(event), 0));
         return transactional
                 ? child.on(paid, (payment, event, tx) -> called.accept(event))

@@ -164,6 +164,9 @@ abstract class JoinHoldScenarios<T> {
         awaitWritten("s1");
         assertThat(problems().stream().anyMatch(problem -> problem.kind().equals("order_broken")))
                 .isEqualTo(warns);
+        assertThat(problems())
+                .filteredOn(problem -> problem.kind().equals("order_broken"))
+                .allSatisfy(problem -> assertThat(problem.remedy()).contains("joins(true)", "joins = \"true\""));
     }
 
     @Test
@@ -232,7 +235,7 @@ abstract class JoinHoldScenarios<T> {
         start(declared(joins));
         assertThatThrownBy(() -> node.repartition("shop", 2))
                 .isInstanceOf(IllegalStateException.class)
-                .hasMessageContainingAll("stream 'shop'", "child 'model'", "without that option");
+                .hasMessageContainingAll("stream 'shop'", "child 'model'", "run once without that option first");
         send(DEFAULT, "c1");
         awaitWritten("c1");
         node.close();
