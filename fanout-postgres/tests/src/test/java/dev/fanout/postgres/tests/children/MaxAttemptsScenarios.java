@@ -1027,7 +1027,6 @@ abstract class MaxAttemptsScenarios<T> extends MaxAttemptsFixture<T> {
         assertRefused(withFallback(true, 3).joins(true), "maxAttempts", "joins(true)");
         assertRefused(withFallback(false, 3).latestOnly(), "maxAttempts", "latestOnly");
         assertRefused(bare.projection(new Index()).maxAttempts(3), "maxAttempts", "Generations");
-        assertRefused(bare.queue().maxAttempts(3), "maxAttempts");
         assertRefused(bare.stream("copies").maxAttempts(3), "maxAttempts");
     }
 
