@@ -13,6 +13,8 @@ import dev.fanout.testkit.TestDatabase;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.SQLException;
+import java.sql.Statement;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
@@ -115,6 +117,27 @@ class MaxAttemptsTest extends MaxAttemptsScenarios<Connection> {
     @ValueSource(booleans = {false, true})
     void restarts_and_takeovers_do_not_change_the_count(boolean transactional) throws Exception {
         super.restarts_and_takeovers_do_not_change_the_count(transactional);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {200, 0})
+    void a_slow_statement_counts_at_either_timeout(int statementTimeout) throws Exception {
+        start(ChildSpec.<Connection>named(CHILD)
+                .of("orders")
+                .transactional((event, tx) -> {
+                    try (Statement slow = tx.createStatement()) {
+                        slow.execute("set local statement_timeout = " + statementTimeout);
+                        slow.execute("select pg_sleep(4)");
+                    }
+                    return Outcome.applied();
+                })
+                .timeout(Duration.ofSeconds(1))
+                .maxAttempts(1)
+                .fallback((event, cause, tx) -> fallbacks.add(new Fallen(name(event), cause))));
+
+        append("7");
+
+        await().until(() -> fallbacks.size() == 1);
     }
 
     @Test
