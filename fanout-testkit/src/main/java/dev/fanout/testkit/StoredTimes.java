@@ -3,6 +3,8 @@ package dev.fanout.testkit;
 
 import dev.fanout.Fanout;
 import dev.fanout.internal.bridge.EngineAccess;
+import dev.fanout.internal.store.StoredCauses;
+import dev.fanout.testkit.internal.Deferrals;
 import dev.fanout.testkit.internal.Sql;
 import dev.fanout.testkit.internal.StoredWait;
 import dev.fanout.testkit.memory.MemoryTransaction;
@@ -40,6 +42,31 @@ record StoredTimes(Fanout<?> fanout) {
             }
             return true;
         });
+    }
+
+    /** Suspends the {@link Deferrals}, or gives them their due times back. */
+    void suspendDeferrals(boolean suspended) {
+        inTransaction(tx -> {
+            if (tx instanceof MemoryTransaction memory) {
+                memory.database().suspendDeferrals(suspended);
+            } else {
+                suspendDeferrals((Connection) tx, suspended);
+            }
+            return true;
+        });
+    }
+
+    private static void suspendDeferrals(Connection tx, boolean suspended) throws SQLException {
+        for (String schema : schemas(tx)) {
+            try (PreparedStatement update = tx.prepareStatement(
+                    Sql.named(suspended ? "suspend-deferrals" : "resume-deferrals", "schema", schema))) {
+                if (suspended) {
+                    update.setString(1, StoredCauses.DEFERRED);
+                    update.setString(2, Deferrals.UNKNOWN);
+                }
+                update.execute();
+            }
+        }
     }
 
     private static Snapshot read(Connection tx) throws SQLException {

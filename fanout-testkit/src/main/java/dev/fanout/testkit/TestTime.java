@@ -15,13 +15,15 @@ public final class TestTime {
     private TestTime() {}
 
     /**
-     * Lets time pass for the waiting timers, the delayed events, and the retries of children and consumers. Each runs when it becomes
-     * due, so one call can make several retries in a row and then run the fallback. It returns when every child has caught up or waits
-     * for a later retry, and no consumer is in a call.
+     * Lets time pass for the waiting timers, the delayed events, and the retries of failures of children and consumers. Each retry runs
+     * when it becomes due, so one call can make several in a row and then run the fallback. Timers and delayed events that become due
+     * run with the next retry, or at the end; call this method again to retry their own failures. It returns when every child has
+     * caught up or waits for a later retry, and the running calls of consumers have ended.
      *
      * <p>The application's clock does not change, so a timer that is scheduled meanwhile, also in response to one that fires now,
-     * waits for its whole time. Leases and rate limits are not affected. After a hundred due times, ever more of them are combined, so
-     * a retry that is due each minute runs a few hundred times in three days.
+     * waits for its whole time. Leases and rate limits are not affected. A queue item whose outcome was {@code retry} or {@code unknown}
+     * keeps its due time, and is not repeated during the call. After a hundred retry times, ever more of them are combined, so a
+     * retry that is due each minute runs a few hundred times in three days.
      *
      * @param by how much time passes; at most 100 years
      * @param fanout a started engine

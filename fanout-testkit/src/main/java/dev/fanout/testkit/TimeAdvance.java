@@ -22,11 +22,13 @@ import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionTimeoutException;
 
 /**
- * One call of {@link TestTime#advance}. It steps from one due time to the next, because a retry that fails sets the time of the
+ * One call of {@link TestTime#advance}. It steps from one retry of a failure to the next, because a retry that fails sets the time of the
  * following one. A step moves the stored times back and the engines' retry clocks forward, and waits until the workers are idle.
  *
- * <p>The database shows when timers, delayed records, parked entities and queue items are due. The backoff of an event that is not
+ * <p>The database shows when parked entities and queue items are due. The backoff of an event that is not
  * parked is only in its worker's memory, so the steps then double from a second to a minute, as that backoff does by default.
+ *
+ * <p>Timers and delayed records move with the steps but cause none, so there is one step if nothing fails. Deferred items do not move.
  */
 final class TimeAdvance {
 
@@ -56,6 +58,15 @@ final class TimeAdvance {
     }
 
     void run(Duration by) {
+        try {
+            stepThrough(by);
+        } finally {
+            stored.suspendDeferrals(false);
+            engines.forEach(engine -> EngineAccess.of(engine).timeAdvanced());
+        }
+    }
+
+    private void stepThrough(Duration by) {
         wake(Duration.ZERO);
         waitingTimers().forEach(timer -> timers.add(timer.name()));
         Duration passed = Duration.ZERO;
@@ -68,7 +79,7 @@ final class TimeAdvance {
         }
     }
 
-    /** Returns the time until something is next due. What follows within a second shares that step. */
+    /** Returns the time until the next retry is due. What follows within a second shares that step. */
     private Duration nextStep(Duration left) {
         TreeSet<Duration> due = new TreeSet<>(List.of(left));
         snapshot.waits()
@@ -109,12 +120,12 @@ final class TimeAdvance {
                 .count();
     }
 
-    /** Returns empty for what this call does not make due. */
+    /** Returns empty for what causes no step. */
     private Optional<Duration> dueIn(StoredWait wait) {
         Duration until = Duration.between(snapshot.now(), wait.at());
         return switch (wait.kind()) {
-            case TIMER -> Optional.of(until).filter(any -> timers.contains(wait.name()));
-            case DELAYED, RETRY -> Optional.of(until);
+            case TIMER -> Optional.empty();
+            case RETRY -> Optional.of(until);
             case SCHEDULED ->
                 engines.stream()
                         .flatMap(engine -> EngineAccess.of(engine).retryInterval(wait.name(), wait.retries()).stream())
@@ -157,8 +168,10 @@ final class TimeAdvance {
      */
     private boolean isSettled() {
         List<Status> before = engines.stream().map(Fanout::status).toList();
+        boolean wasIdle = areWorkersIdle();
+        stored.suspendDeferrals(true); // also those of the calls that have just ended
         snapshot = stored.read();
-        if (!areWorkersIdle() || dueTimers() > 0) {
+        if (!wasIdle || !areWorkersIdle() || dueTimers() > 0) {
             return false;
         }
         List<Status> after = engines.stream().map(Fanout::status).toList();
@@ -205,7 +218,13 @@ final class TimeAdvance {
                     .pollDelay(Duration.ZERO)
                     .pollInterval(Duration.ofMillis(2))
                     .atMost(TIMEOUT)
-                    .until(condition);
+                    .until(() -> {
+                        boolean holds = condition.call();
+                        if (!holds) {
+                            stored.suspendDeferrals(true);
+                        }
+                        return holds;
+                    });
         } catch (ConditionTimeoutException late) {
             throw new AssertionError(
                     "fanout has not caught up after " + TIMEOUT.toSeconds()

@@ -15,9 +15,7 @@ public record StoredWait(Kind kind, String name, int retries, Instant at) {
     /** What waits. The statement {@code list-waits.sql} repeats the names. */
     public enum Kind {
         TIMER,
-        /** A record that is not yet due for a delayed child. */
-        DELAYED,
-        /** A queue item that has failed or was deferred, or a parked entity whose requeue is requested. */
+        /** A queue item that waits and is not suspended, or a parked entity whose requeue is requested. */
         RETRY,
         /** A parked entity or a dead item, which its child's schedule requeues. */
         SCHEDULED

@@ -10,6 +10,7 @@ import dev.fanout.internal.store.Claims.Holding;
 import dev.fanout.internal.store.Erasures;
 import dev.fanout.internal.store.ItemRetries.Requeued;
 import dev.fanout.internal.store.StoredCauses;
+import dev.fanout.testkit.internal.Deferrals;
 import dev.fanout.testkit.internal.StoredWait;
 import dev.fanout.testkit.memory.QueueTable.QueuedItem;
 import java.time.Duration;
@@ -453,9 +454,9 @@ final class ClaimTable {
     }
 
     /** Makes the waiting items due earlier, and the dead ones older. */
-    void age(Duration by) {
+    void age(Duration by, Instant now) {
         for (UnsettledItem entry : List.copyOf(unsettledItems.values())) {
-            if (entry.itemState() == ItemState.WAITING || entry.itemState() == ItemState.DEAD) {
+            if (isWaitingUnsuspended(entry, now) || entry.itemState() == ItemState.DEAD) {
                 put(new UnsettledItem(
                         entry.item(),
                         entry.itemState(),
@@ -468,15 +469,31 @@ final class ClaimTable {
         }
     }
 
+    void suspendDeferrals(boolean suspended, Instant now) {
+        for (UnsettledItem entry : List.copyOf(unsettledItems.values())) {
+            if (suspended
+                    && isWaitingUnsuspended(entry, now)
+                    && Deferrals.isDeferred(entry.cause(), entry.due(), now)) {
+                put(entry.to(entry.itemState(), entry.due().plus(Deferrals.SUSPENSION)));
+            } else if (!suspended && Deferrals.isSuspended(entry.due(), now)) {
+                put(entry.to(entry.itemState(), entry.due().minus(Deferrals.SUSPENSION)));
+            }
+        }
+    }
+
+    private static boolean isWaitingUnsuspended(UnsettledItem entry, Instant now) {
+        return entry.itemState() == ItemState.WAITING && !Deferrals.isSuspended(entry.due(), now);
+    }
+
     /** Lists an instance's waiting items, and the dead ones that a schedule may requeue. */
-    Stream<StoredWait> waits(long instanceNo, String queue) {
+    Stream<StoredWait> waits(long instanceNo, String queue, Instant now) {
         return of(instanceNo).flatMap(entry -> {
             ItemKey key = new ItemKey(instanceNo, entry.item().no());
             int retries = scheduledRetries.getOrDefault(key, 0);
             if (entry.itemState() == ItemState.DEAD && retryableAttempts.getOrDefault(key, -1) == entry.attempts()) {
                 return Stream.of(new StoredWait(StoredWait.Kind.SCHEDULED, queue, retries, entry.since()));
             }
-            return entry.itemState() == ItemState.WAITING
+            return isWaitingUnsuspended(entry, now)
                     ? Stream.of(new StoredWait(StoredWait.Kind.RETRY, queue, retries, entry.due()))
                     : Stream.empty();
         });

@@ -246,14 +246,6 @@ final class LogTable {
         });
     }
 
-    /** Returns when the records of a stream were published. */
-    Stream<Instant> commitTimes(int stream) {
-        return partitions.entrySet().stream()
-                .filter(entry -> entry.getKey().stream() == stream)
-                .flatMap(entry -> entry.getValue().values().stream())
-                .map(LogRow::committedAt);
-    }
-
     /** Deletes a range of records regardless of age. */
     long remove(StreamPartition at, long from, long to) {
         NavigableMap<Long, LogRow> rows = partition(at);

@@ -384,7 +384,7 @@ public final class MemoryDatabase {
         Instant now = clock.instant();
         timers.advance(by, now, moves);
         parked.age(by);
-        claims.age(by);
+        claims.age(by, now);
         queues.blocks
                 .rows()
                 .toList()
@@ -402,6 +402,19 @@ public final class MemoryDatabase {
     }
 
     /**
+     * Suspends the deferred queue items, or gives them their due times back.
+     *
+     * @param suspended false to resume them
+     * @hidden
+     */
+    @SuppressWarnings("InvalidBlockTag") // Error Prone does not know @hidden
+    public synchronized void suspendDeferrals(boolean suspended) {
+        claims.suspendDeferrals(suspended, clock.instant());
+        undoLog.commit();
+        undoLog.flush();
+    }
+
+    /**
      * {@return the time by the database's clock}
      *
      * @hidden
@@ -412,7 +425,7 @@ public final class MemoryDatabase {
     }
 
     /**
-     * {@return the timers, delayed records and retries that wait}
+     * {@return the timers and retries that wait}
      *
      * @hidden
      */
@@ -422,16 +435,12 @@ public final class MemoryDatabase {
         timers.all().forEach(row -> waits.add(new StoredWait(StoredWait.Kind.TIMER, row.id(), 0, row.fireAt())));
         Instant now = clock.instant();
         for (Layout.Attachment child : layout.layout().attachments()) {
-            log.commitTimes(child.stream())
-                    .map(committed -> committed.plus(child.delay()))
-                    .filter(due -> !child.delay().isZero() && due.isAfter(now))
-                    .forEach(due -> waits.add(new StoredWait(StoredWait.Kind.DELAYED, child.child(), 0, due)));
             parked.waits(child).forEach(waits::add);
         }
         queues.instances()
                 .filter(instance -> !instance.removed())
                 .flatMap(instance -> Stream.concat(
-                        claims.waits(instance.no(), instance.queue()),
+                        claims.waits(instance.no(), instance.queue(), now),
                         queues.blocks.waits(instance.no(), instance.queue())))
                 .forEach(waits::add);
         return waits;

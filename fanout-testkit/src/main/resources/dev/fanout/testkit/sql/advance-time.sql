@@ -21,7 +21,7 @@ WITH shift AS (
     UPDATE {{schema}}.queue_held h
        SET due_at = h.due_at - s.amount, held_at = h.held_at - s.amount
       FROM shift s
-     WHERE h.state IN ('WAITING', 'DEAD')
+     WHERE h.state = 'DEAD' OR h.state = 'WAITING' AND h.due_at < statement_timestamp() + interval '50 years' -- not suspended
 ), blocks AS (
     UPDATE {{schema}}.queue_block b SET tried_at = b.tried_at - s.amount FROM shift s
 ), timers AS (

@@ -16,7 +16,6 @@ import dev.fanout.InstanceSpec;
 import dev.fanout.OutageException;
 import dev.fanout.Outcome;
 import dev.fanout.Store;
-import dev.fanout.testkit.Drained;
 import dev.fanout.testkit.TestTime;
 import java.io.IOException;
 import java.sql.SQLException;
@@ -25,8 +24,10 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -38,6 +39,7 @@ abstract class AdvanceRetriesContract<T> {
     private final List<String> calls = new CopyOnWriteArrayList<>();
     private final List<String> fellBack = new CopyOnWriteArrayList<>();
     private final List<String> givenUp = new CopyOnWriteArrayList<>();
+    private final AtomicInteger polls = new AtomicInteger();
     private volatile int failures = Integer.MAX_VALUE;
 
     /** Connects a further node to the test's database. */
@@ -158,7 +160,7 @@ abstract class AdvanceRetriesContract<T> {
     }
 
     @Test
-    void a_timers_event_is_retried_only_in_the_time_after_the_timer() throws Exception {
+    void a_timers_event_is_retried_by_the_next_call() throws Exception {
         Fanout<T> fanout = start(child -> limited(child, 3).retrySchedule(ofHours(1)));
         fanout.inTransaction(tx -> {
             fanout.schedule(tx, "early", Instant.now().plus(ofHours(1)), placed("early"));
@@ -168,8 +170,9 @@ abstract class AdvanceRetriesContract<T> {
 
         TestTime.advance(ofHours(25), fanout);
 
-        assertThat(calls).containsExactly("early", "early", "early", "late", "late");
-        assertThat(fellBack).containsExactly("early");
+        assertThat(calls).containsExactlyInAnyOrder("early", "late");
+        TestTime.advance(ofHours(3), fanout);
+        assertThat(fellBack).containsExactlyInAnyOrder("early", "late");
     }
 
     @Test
@@ -195,18 +198,67 @@ abstract class AdvanceRetriesContract<T> {
     }
 
     @Test
-    void a_deferred_item_returns_when_it_is_due() throws Exception {
+    void a_deferred_item_keeps_its_due_time_also_after_a_failure() throws Exception {
         Fanout<T> fanout = consume(item -> {
             calls.add(item.event().entity().id());
+            if (item.event().entity().id().equals("7") && item.attempt() == 1) {
+                throw new IOException("the partner answers 500");
+            }
             return Outcome.retry(ofHours(1));
         });
-        place(fanout, "7");
-        Drained.await(fanout, Duration.ofSeconds(30));
+        place(fanout, "7", "8");
 
-        TestTime.advance(ofMinutes(59), fanout);
-        assertThat(calls).hasSize(1);
-        TestTime.advance(ofMinutes(121), fanout);
+        TestTime.advance(ofDays(1), fanout);
+
+        assertThat(calls).containsExactlyInAnyOrder("7", "7", "8");
+    }
+
+    @Test
+    void jobs_that_poll_without_a_pause_neither_block_the_call_nor_stop() throws Exception {
+        Fanout<T> fanout = consume(item -> {
+            if (item.event().entity().id().equals("7")) {
+                return handle(item.event());
+            }
+            polls.incrementAndGet();
+            Thread.sleep(150); // longer than the deferral, so another job is always due
+            return Outcome.retry(Duration.ofMillis(100));
+        });
+        failures = 3;
+        place(fanout, "1", "2", "3", "7");
+
+        TestTime.advance(ofHours(1), fanout);
+
         assertThat(calls).hasSize(4);
+        int before = polls.get();
+        Awaitility.await().atMost(Duration.ofSeconds(30)).until(() -> polls.get() > before + 3);
+    }
+
+    @Test
+    void an_unknown_item_is_not_repeated_for_the_skipped_time() throws Exception {
+        Fanout<T> fanout = consume(item -> {
+            polls.incrementAndGet();
+            return Outcome.unknown("a newer format");
+        });
+        place(fanout, "7");
+
+        TestTime.advance(ofDays(1), fanout);
+
+        assertThat(polls.get()).isBetween(1, 5);
+    }
+
+    @Test
+    void a_timers_event_waits_for_the_whole_delay_of_a_child() throws Exception {
+        failures = 0;
+        Fanout<T> fanout = start(child -> child.projection(this::handle).delay(ofHours(1)));
+        fanout.inTransaction(tx -> {
+            fanout.schedule(tx, "timer", Instant.now().plus(ofHours(1)), placed("7"));
+            return true;
+        });
+
+        TestTime.advance(ofHours(3), fanout);
+        assertThat(calls).isEmpty();
+        TestTime.advance(ofHours(1), fanout);
+        assertThat(calls).containsExactly("7");
     }
 
     private Outcome handle(Event event) throws IOException {
