@@ -13,18 +13,23 @@ import java.time.Instant;
 public final class Deferrals {
 
     /** Far more than any delay, which is at most a year. */
-    public static final Duration SUSPENSION = Duration.ofHours(876_000);
+    public static final Duration SUSPENSION = Duration.ofDays(36_500);
 
     /** Starts the cause of an item whose outcome was unknown. */
     public static final String UNKNOWN = "unknown to this release: ";
 
+    private static final int MANY_ATTEMPTS = 10;
+
     private Deferrals() {}
 
-    /** Returns whether a waiting item is deferred. A first deferral has no cause, but neither has an item that is merely next. */
-    public static boolean isDeferred(String cause, Instant due, Instant now) {
+    /**
+     * Returns whether a waiting item is deferred. A deferral may have no cause, like an item that was released without a call. That
+     * item is due at once, and is not released many times in a row.
+     */
+    public static boolean isDeferred(String cause, int attempts, Instant due, Instant now) {
         return cause.equals(StoredCauses.DEFERRED)
                 || cause.startsWith(UNKNOWN)
-                || (cause.isEmpty() && due.isAfter(now));
+                || (cause.isEmpty() && (due.isAfter(now) || attempts >= MANY_ATTEMPTS));
     }
 
     /** Returns whether a due time includes the suspension. */

@@ -473,7 +473,7 @@ final class ClaimTable {
         for (UnsettledItem entry : List.copyOf(unsettledItems.values())) {
             if (suspended
                     && isWaitingUnsuspended(entry, now)
-                    && Deferrals.isDeferred(entry.cause(), entry.due(), now)) {
+                    && Deferrals.isDeferred(entry.cause(), entry.attempts(), entry.due(), now)) {
                 put(entry.to(entry.itemState(), entry.due().plus(Deferrals.SUSPENSION)));
             } else if (!suspended && Deferrals.isSuspended(entry.due(), now)) {
                 put(entry.to(entry.itemState(), entry.due().minus(Deferrals.SUSPENSION)));

@@ -6,5 +6,6 @@ UPDATE {{schema}}.queue_held
        SELECT h.instance, h.no
          FROM {{schema}}.queue_held h
         WHERE h.state = 'WAITING' AND h.due_at < statement_timestamp() + interval '50 years'
-          AND (h.cause = ? OR starts_with(h.cause, ?) OR coalesce(h.cause, '') = '' AND h.due_at > statement_timestamp())
+          AND (h.cause = ? OR starts_with(h.cause, ?)
+               OR coalesce(h.cause, '') = '' AND (h.due_at > statement_timestamp() OR h.attempts >= 10))
           FOR UPDATE SKIP LOCKED)

@@ -220,8 +220,7 @@ abstract class AdvanceRetriesContract<T> {
                 return handle(item.event());
             }
             polls.incrementAndGet();
-            Thread.sleep(150); // longer than the deferral, so another job is always due
-            return Outcome.retry(Duration.ofMillis(100));
+            return Outcome.retry(Duration.ZERO);
         });
         failures = 3;
         place(fanout, "1", "2", "3", "7");
