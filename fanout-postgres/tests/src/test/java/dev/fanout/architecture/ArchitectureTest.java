@@ -83,7 +83,9 @@ class ArchitectureTest {
     static final ArchRule the_table_of_sql_states_knows_no_other_class = noClasses()
             .that(SQL_STATE)
             .should()
-            .dependOnClassesThat(resideInAPackage("dev.fanout..").and(not(SQL_STATE)));
+            .dependOnClassesThat(resideInAPackage("dev.fanout..")
+                    .and(not(SQL_STATE))
+                    .and(not(JavaClass.Predicates.equivalentTo(SqlState[].class))));
 
     @ArchTest
     static final ArchRule codec_reaches_the_json_package_only = noClasses()
