@@ -90,9 +90,8 @@ public enum ProblemKind {
             A read model that joins entities may be wrong, because an event [passed one of another entity
             type](failures.md#a-read-model-in-postgresql), or a repartition gave up a strict order. The cause names the
             first such event. The subject is `CHILD`, or `CHILD@N` for a later generation.
-            Remedy: Fix the failure, even a line's foreign key to a later order, and rebuild the child. Declare `joins(true)`
-            (`joins = "true"`) to make other tenants' failures hold too, `strictOrder` to let no event pass, or `joins(false)` if
-            the child joins nothing."""),
+            Remedy: Fix the failure, and rebuild the child. Declare `joins(true)` to make other tenants' failures hold too,
+            `strictOrder` to let no event pass, or `joins(false)` if the child joins nothing."""),
     RETENTION_NEAR(Rule.WARNING_BUT_UNHEALTHY, """
             A child or queue that declares `dropBehind` is about to lose an unread event, which has used 80% of the
             [retention](projections.md#retention).

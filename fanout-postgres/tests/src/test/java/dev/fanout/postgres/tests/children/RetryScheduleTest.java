@@ -65,10 +65,18 @@ class RetryScheduleTest {
         start(child);
         start(child);
 
-        database.execute("update fanout.parked_entity set last_tried_at = last_tried_at - interval '1 hour'");
-        awaitRows("select asks from fanout.parked_entity where wish is null order by 1", "0", "2");
+        // A takeover brings an uncounted retry, which starts the interval again.
+        await().atMost(Duration.ofSeconds(60)).untilAsserted(() -> {
+            database.execute("update fanout.parked_entity set last_tried_at = last_tried_at - interval '1 hour'"
+                    + " where scheduled_retries < 2");
+            assertThat(database.number("select max(scheduled_retries) from fanout.parked_entity where wish is null"))
+                    .isEqualTo(2);
+        });
         down = false;
-        database.execute("update fanout.parked_entity set last_tried_at = last_tried_at - interval '1 hour'");
+        await().atMost(Duration.ofSeconds(60)).untilAsserted(() -> {
+            database.execute("update fanout.parked_entity set last_tried_at = last_tried_at - interval '1 hour'");
+            assertThat(applied).hasSize(2);
+        });
 
         awaitRows("select cause || asks from fanout.parked_entity", "rejected0");
         assertThat(applied).containsExactly("failing/1", "failing/2");

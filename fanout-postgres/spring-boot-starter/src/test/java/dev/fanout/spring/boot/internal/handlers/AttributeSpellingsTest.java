@@ -61,6 +61,7 @@ class AttributeSpellingsTest {
             timeout = "${timeout:}",
             rebuildRate = "${rebuildRate:}",
             joins = "${joins:}",
+            maxAttempts = "${maxAttempts:}",
             concurrency = "${concurrency:1}")
     static class View {
         @OnEvent
@@ -75,6 +76,7 @@ class AttributeSpellingsTest {
             rate = "${rate:}",
             concurrency = "${concurrency:1}",
             inFlight = "${inFlight:}",
+            maxAttempts = "${maxAttempts:}",
             lease = "${lease:30s}")
     static class Jobs {
         @OnEvent
