@@ -100,7 +100,7 @@ begin
 end
 $function$;
 
--- function erase_entities (V13, V18)
+-- function erase_entities (V13, V18, V65)
 -- Erases a prefix of the given entities, at least one. For each, under its lock: turns its events into tombstones, appends one more to
 -- every stream that it reached, and clears its state. Leaves an entity alone that has no events since its last erasure.
 -- p_events: the batch ends once it has rewritten that many events · p_channels: the wake channel of each lane
@@ -108,6 +108,7 @@ $function$;
 -- MUST wait for the first entity's lock only: a second wait could deadlock with a transaction of the application, and abort it.
 -- As in V13. Also refuses beside a node whose filters drop tombstones, records the event types, and repeats an erasure that was
 -- made without that check. Such nodes have no partition sets either.
+-- As in V18, but a deletion that passes holds_only_id keeps its type, payload and revision. Its header fanout-erased is 'kept'.
 CREATE OR REPLACE FUNCTION fanout.erase_entities(p_tenants text[], p_types text[], p_ids text[], p_events integer, p_channels text[], OUT examined integer, OUT existing integer)
  RETURNS record
  LANGUAGE plpgsql
@@ -158,8 +159,17 @@ begin
                   from (select distinct v.type from fanout.event v where v.entity_no = v_no and v.version > v_before) t
                  where not exists (select from fanout.erased_type k where k.entity_type = v_entity.type and k.event_type = t.type);
                 update fanout.event v
-                   set type = v_entity.type || '.deleted', deleted = true, payload = 'null', headers = c_headers::jsonb,
-                       size = pg_catalog.octet_length('null' || c_headers), key = null, span = null
+                   set deleted = true, key = null, span = null, (type, payload, headers, size) = (
+                       select coalesce(k.type, v_entity.type || '.deleted'), coalesce(k.payload, 'null'), coalesce(k.headers, c_headers::jsonb),
+                              pg_catalog.octet_length(coalesce(k.payload::text || k.headers::text, 'null' || c_headers))
+                         from (select) one
+                         left join (select v.type, v.payload, pg_catalog.jsonb_strip_nulls(pg_catalog.jsonb_build_object(
+                                               'fanout-erased', 'kept',
+                                               'fanout-revision', substring(v.headers ->> 'fanout-revision', '^[0-9]{1,9}$'),
+                                               'fanout-revision-of', case v.headers ->> 'fanout-revision-of' when v.type then v.type end)) as headers
+                                     -- CASE spares the function the large payloads of other events.
+                                     where case when v.deleted and (v.type <> v_entity.type || '.deleted' or v.payload <> 'null')
+                                                then fanout.holds_only_id(v.payload, v_entity.tenant, v_entity.id) end) k on true)
                  where v.entity_no = v_no and v.version > v_before;
                 get diagnostics v_rows = row_count;
                 v_events := v_events + v_rows + 1;
@@ -393,3 +403,26 @@ create table fanout.queue_receipt_gap (
     PRIMARY KEY (queue),
     FOREIGN KEY (queue) REFERENCES fanout.queue(no) ON DELETE CASCADE
 );
+
+-- function holds_only_id (V65)
+-- Returns whether a payload is empty, or has no value other than the id and the tenant, each at most once. A further member may equal
+-- the id by chance, such as an age. Each value may be wrapped in an object, as a value class writes it.
+-- A map's keys can be data, such as e-mail addresses, so each name must have the form of a property's.
+CREATE OR REPLACE FUNCTION fanout.holds_only_id(p_payload jsonb, p_tenant text, p_id text)
+ RETURNS boolean
+ LANGUAGE sql
+ IMMUTABLE
+AS $function$
+    with recursive node (depth, name, value) as (
+        select 0, null::text, p_payload
+        union all
+        select n.depth + 1, m.key, m.value
+          from node n, pg_catalog.jsonb_each(case when pg_catalog.jsonb_typeof(n.value) = 'object' and n.depth < 2 then n.value end) m
+    )
+    select p_payload in ('null', '{}')
+           or pg_catalog.bool_and(n.depth = 0 or n.name ~ '^[A-Za-z_-]{1,63}[0-9]?$')
+              and coalesce(pg_catalog.array_agg(case when pg_catalog.jsonb_typeof(n.value) in ('string', 'number') then n.value #>> '{}' end)
+                               filter (where pg_catalog.jsonb_typeof(n.value) <> 'object' or n.value = '{}' or n.depth = 2)
+                           in (array[p_id], array[p_id, p_tenant], array[p_tenant, p_id]), false)
+      from node n
+$function$;

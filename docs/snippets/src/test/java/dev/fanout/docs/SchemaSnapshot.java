@@ -71,7 +71,7 @@ final class SchemaSnapshot {
             case "timeline_fallback", "sequence_check", "read_only_replication" -> "restores";
             case "claims", "selective_claims", "paused_instances", "item_probes" -> "queues";
             case "operator_requests" -> "rebuild";
-            case "erasure_recipients" -> "erasure";
+            case "erasure_recipients", "erasure_deletions" -> "erasure";
             case "views", "problems", "table_sizes", "replication_and_upgrades" -> "monitoring";
             default -> name.startsWith("document_") ? "documents" : name.replace('_', '-');
         };
