@@ -128,7 +128,8 @@ public record Event(
     /**
      * Returns whether this tombstone comes from {@link Fanout#erase}: it either replaces an erased event, or follows the
      * last of them. It reaches the children and queue instances that may hold the entity, whatever their filters. It has
-     * the type {@code <entity type>.deleted} and the payload {@code null}.
+     * the type {@code <entity type>.deleted} and the payload {@code null}. A deletion that the erasure has kept is no such
+     * tombstone, but one follows it.
      *
      * @return whether the derived store must delete all that it holds of the entity
      */

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout;
 
+import dev.fanout.internal.json.TombstonePayloads;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -72,7 +73,8 @@ public final class EventType<P> {
     }
 
     /**
-     * Returns the type of the tombstones that {@link Append#deleted()} and {@link Fanout#erase} write.
+     * Returns the type of the tombstones that {@link Append#deleted()} and {@link Fanout#erase} write. To receive an
+     * erasure's as an {@linkplain #decode object}, declare that name with {@link #deletion} instead.
      *
      * @param entityType the entity type, such as {@code order}
      * @return the type {@code <entity type>.deleted}, which has no payload
@@ -103,7 +105,9 @@ public final class EventType<P> {
     }
 
     /**
-     * Decodes an event's payload.
+     * Decodes an event's payload. For an {@linkplain Event#erased() erasure's tombstone}, it creates an object from the
+     * entity if the class has a field {@code id} or {@code <entity type>Id}, and no other than {@code tenant} or {@code
+     * tenantId}. A field may be a string, a whole number, a UUID or an enum, or a value object with one such field.
      *
      * @param event an event of this type
      * @return the payload; null only for {@code Void}, or if the event has no payload, like a default tombstone
@@ -115,6 +119,9 @@ public final class EventType<P> {
         if (!matches(event)) {
             throw new IllegalArgumentException("the event has the type '" + event.type() + "', not '" + name
                     + "'; call matches(event) first, because an erasure passes every filter");
+        }
+        if (event.erased()) {
+            return TombstonePayloads.of(payloadClass, event.entity());
         }
         return payloadClass == Void.class ? null : event.payload().as(payloadClass);
     }

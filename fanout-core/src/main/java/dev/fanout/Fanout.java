@@ -670,6 +670,11 @@ public final class Fanout<T> implements AutoCloseable {
      * and one more tombstone goes to every stream that the entity has reached. The tombstones reach every child
      * and queue instance that may hold the entity, whatever its filter, and a parked entity is requeued.
      *
+     * <p>A deletion that holds only the entity's id and tenant, or nothing, keeps its type, payload and revision, so it
+     * still reaches its handler. Each of the two values may occur once, under a name that has the form of a property's. The
+     * deletion loses its other headers, and gets {@code fanout-erased: kept}. Filters and upcasters apply to it as before,
+     * but {@link ChildSpec#maxAttempts} does not.
+     *
      * <p>Commits in its own transactions, and waits for the entity's lock as an append does. This process need not
      * declare or run anything. Other processes drop their cached events within seconds; a delivery that is already
      * running is followed by the tombstone. Repeating the call is harmless, and a later append recreates the entity.

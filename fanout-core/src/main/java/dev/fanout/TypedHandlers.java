@@ -3,6 +3,7 @@ package dev.fanout;
 
 import dev.fanout.ChildSpec.TransactionalHandler;
 import dev.fanout.ChildSpec.TransactionalReset;
+import dev.fanout.internal.bridge.TypeRouting;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -90,9 +91,9 @@ record TypedHandlers<T>(
     TransactionalProjection<T> transactional() {
         TransactionalReset<T> action = reset;
         if (action == null) {
-            return this::route;
+            return (TransactionalProjection<T> & TypeRouting) this::route;
         }
-        return new TransactionalProjection<>() {
+        class Resettable implements TransactionalProjection<T>, TypeRouting {
             @Override
             public Outcome apply(Event event, T tx) throws Exception {
                 return route(event, tx);
@@ -105,15 +106,16 @@ record TypedHandlers<T>(
                     erasures.resolve(types());
                 }
             }
-        };
+        }
+        return new Resettable();
     }
 
     @SuppressWarnings("NullAway") // plain handlers ignore the transaction
     Projection plain() {
         if (reset == null) {
-            return event -> route(event, null);
+            return (Projection & TypeRouting) event -> route(event, null);
         }
-        return new Projection() {
+        class Resettable implements Projection, TypeRouting {
             @Override
             public Outcome apply(Event event) throws Exception {
                 return route(event, null);
@@ -123,7 +125,8 @@ record TypedHandlers<T>(
             public void reset() throws Exception {
                 transactional().reset(null);
             }
-        };
+        }
+        return new Resettable();
     }
 
     private Outcome route(Event event, T tx) throws Exception {

@@ -13,6 +13,7 @@ import dev.fanout.internal.store.Claims;
 import dev.fanout.internal.store.Claims.Claim;
 import dev.fanout.internal.store.Claims.Holding;
 import dev.fanout.internal.store.Claims.InstanceQueue;
+import dev.fanout.internal.store.Erasures;
 import dev.fanout.internal.store.ItemRetries;
 import dev.fanout.internal.store.ItemRetries.Requeued;
 import dev.fanout.internal.store.Storage;
@@ -138,7 +139,7 @@ public final class ItemSettler {
         FailurePolicy policy = retryPolicy.get();
         // An erasure is never given up, and an event that does not decode has not reached the handler's logic.
         if (!policy.limit().isDeclared()
-                || item.event().erased()
+                || Erasures.covers(item.event())
                 || !(failure instanceof Outcome.Failed failed)
                 || !HandlerEntry.wasEntered(failure)
                 || Set.of(FailureKind.OUTAGE, FailureKind.UNDECODABLE).contains(FailureKind.of(failed.cause()))) {

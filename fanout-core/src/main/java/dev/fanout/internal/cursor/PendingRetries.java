@@ -12,6 +12,7 @@ import dev.fanout.internal.runtime.Backoff;
 import dev.fanout.internal.runtime.Deadline;
 import dev.fanout.internal.runtime.NextStep;
 import dev.fanout.internal.runtime.SanitizingLogger;
+import dev.fanout.internal.store.Erasures;
 import dev.fanout.internal.store.LogRecord;
 import java.time.Duration;
 import java.util.HashMap;
@@ -119,7 +120,7 @@ final class PendingRetries {
 
     /** Pauses the partition and reports why. A signal does not end the pause. */
     NextStep pause(Outcome failure, @Nullable LogRecord record) {
-        pausedBy = record == null || record.event().erased()
+        pausedBy = record == null || Erasures.covers(record.event())
                 ? Map.of()
                 : Map.of(record.entityNo(), record.event().version());
         Duration length = extendPause(failure, ++pauses);

@@ -5,6 +5,7 @@ import dev.fanout.internal.delivery.OwnedPartition;
 import dev.fanout.internal.dispatch.Slot;
 import dev.fanout.internal.runtime.FailureText;
 import dev.fanout.internal.store.AttemptLimit;
+import dev.fanout.internal.store.Erasures;
 import dev.fanout.internal.store.EventAttempts;
 import dev.fanout.internal.store.EventAttempts.Count;
 import dev.fanout.internal.store.Parked.Action;
@@ -95,7 +96,7 @@ final class StoredAttempts {
             return;
         }
         slot.setHistory(request, count.failures());
-        if (limit.isDeclared() && !slot.record().event().erased()) {
+        if (limit.isDeclared() && !Erasures.covers(slot.record().event())) {
             String summary = limit.hasFallback() ? count.summary() : null;
             slot.setLimitState(
                     summary == null ? null : FailureText.shortened(summary, MAX_CAUSE),

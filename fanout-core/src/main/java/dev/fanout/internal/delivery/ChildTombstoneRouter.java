@@ -2,7 +2,9 @@
 package dev.fanout.internal.delivery;
 
 import dev.fanout.ChildSpec;
+import dev.fanout.Event;
 import dev.fanout.Filter;
+import dev.fanout.internal.bridge.TypeRouting;
 import dev.fanout.internal.store.Cursors.Gate;
 import dev.fanout.internal.store.Cursors.ParkedRecord;
 import dev.fanout.internal.store.Erasures.OfChild;
@@ -32,6 +34,9 @@ import java.util.stream.Collectors;
  * events. It is also the case if an event was pending for an external projection when its partition changed owner,
  * resumed or was created by a repartition. If a history window has removed events of the entity, the tombstone goes
  * to every stream whose window has removed events of that type.
+ *
+ * <p>A {@link TypeRouting} projection without a method for the tombstone would only report that it keeps the data. It
+ * gets no tombstone if it has received a kept deletion that is the entity's last event.
  */
 public final class ChildTombstoneRouter {
 
@@ -41,9 +46,12 @@ public final class ChildTombstoneRouter {
     private final String ownFilter;
     private final boolean isQueue;
     private final boolean isExternal;
+    private final boolean routesByType;
 
-    /** The last accepted position of each entity, until the cursor has passed it and the gate takes over. */
-    private final Map<Long, Long> accepted = new HashMap<>();
+    private record Accepted(long position, long version) {}
+
+    /** The last accepted record of each entity, until the cursor has passed it and the gate takes over. */
+    private final Map<Long, Accepted> accepted = new HashMap<>();
 
     /** Likewise for the tombstones that passed as a precaution and that no filter types could be tested for. */
     private final Map<Long, Long> declinable = new HashMap<>();
@@ -71,6 +79,8 @@ public final class ChildTombstoneRouter {
         this.ownFilter = DeclaredFilter.of(spec).text();
         this.isQueue = spec.kind() == ChildSpec.Kind.QUEUE;
         this.isExternal = spec.projection() != null || attachment.kindChanged();
+        Object projection = spec.projection() != null ? spec.projection() : spec.transactional();
+        this.routesByType = projection instanceof TypeRouting routing && routing.routesByType();
         // A rename gives the child new leases.
         this.hasUntrackedDeliveries =
                 partition.lease().token() > 1 || !attachment.formerNames().isEmpty();
@@ -80,7 +90,7 @@ public final class ChildTombstoneRouter {
     /** Loads the evidence for the tombstones among the records. MUST precede {@link #bypassesFilter}. */
     void prepare(List<LogRecord> records) {
         long cursor = cursorState.position();
-        accepted.values().removeIf(position -> position < cursor);
+        accepted.values().removeIf(last -> last.position() < cursor);
         declinable.values().removeIf(position -> position < cursor);
         declined.values().removeIf(position -> position < cursor);
         Set<Long> erased = records.stream()
@@ -109,10 +119,11 @@ public final class ChildTombstoneRouter {
     boolean bypassesFilter(LogRecord tombstone, ChildFilter filter) {
         long entity = tombstone.entityNo();
         OfChild known = evidence.get(entity);
-        boolean isGated = gates.getOrDefault(entity, Gate.OPEN).version() > 0;
-        if (known == null || known.received() || isGated || accepted.containsKey(entity)) {
+        Accepted last = accepted.get(entity);
+        long received = Math.max(gates.getOrDefault(entity, Gate.OPEN).version(), last == null ? 0 : last.version());
+        if (known == null || known.received() || received > 0) {
             declinable.remove(entity);
-            return true;
+            return known == null || !yieldsToDeletion(tombstone.event(), known, received, filter);
         }
         // MUST pass the last tombstone after an earlier one: a store that compares versions ignores those that it has.
         boolean mayHold = known.unrecorded() || declinable.containsKey(entity) || mayBeUntracked(tombstone, known);
@@ -129,6 +140,15 @@ public final class ChildTombstoneRouter {
             declinable.merge(entity, tombstone.position(), Math::max);
         }
         return true;
+    }
+
+    /** The tombstones before the deletion leave the report to the last one, which passes unless the child has received the deletion. */
+    private boolean yieldsToDeletion(Event tombstone, OfChild known, long received, ChildFilter filter) {
+        long deletion = known.erasedVersion() - 1;
+        return routesByType
+                && known.keptDeletion()
+                && !filter.passesType(tombstone.type())
+                && (tombstone.version() < deletion ? received > 0 : received == deletion);
     }
 
     private boolean couldPassAnotherRelease(ErasedTypeMatcher matcher, OfChild known) {
@@ -151,7 +171,10 @@ public final class ChildTombstoneRouter {
         boolean isPrecaution = record.event().erased() && declinable.containsKey(record.entityNo());
         if (!isQueue && !isPrecaution && record.position() < ParkedRecord.OF_HISTORY) {
             hasAccepted = true;
-            accepted.merge(record.entityNo(), record.position(), Math::max);
+            accepted.merge(
+                    record.entityNo(),
+                    new Accepted(record.position(), record.event().version()),
+                    (one, other) -> one.position() > other.position() ? one : other);
         }
     }
 

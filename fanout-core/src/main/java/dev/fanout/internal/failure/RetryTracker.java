@@ -6,6 +6,7 @@ import dev.fanout.Settings;
 import dev.fanout.internal.failure.FailureState.Fact;
 import dev.fanout.internal.runtime.AsyncCalls;
 import dev.fanout.internal.runtime.Backoff;
+import dev.fanout.internal.store.Erasures;
 import dev.fanout.internal.store.LogRecord;
 import java.time.Duration;
 import java.util.Comparator;
@@ -71,7 +72,7 @@ public final class RetryTracker {
                 record.entityNo(), first -> new RetryState(now, childHealth.nextFailureSequence()));
         state.position = record.position();
         state.version = record.event().version();
-        state.erased = record.event().erased();
+        state.erased = Erasures.covers(record.event());
         state.attempts++;
         childHealth.failed(record.entityNo());
         state.last = policy.stateOf(failure, state.attempts, state.countedFailures)

@@ -2,6 +2,7 @@
 package dev.fanout.internal.store;
 
 import dev.fanout.EntityRef;
+import dev.fanout.Event;
 import dev.fanout.internal.store.Layout.Attachment;
 import java.time.Duration;
 import java.util.Collection;
@@ -13,11 +14,19 @@ import java.util.Set;
 /** Erases the data of entities. Every operation is one durable transaction, and can be repeated. */
 public interface Erasures {
 
-    /** The only header of an erased event. Its value is {@code true}. */
+    /** The header of every erased event. Its value is {@code true} for a tombstone, or {@link #KEPT}. */
     String HEADER = "fanout-erased";
+
+    /** The value of {@link #HEADER} for a deletion that has kept its type and payload. */
+    String KEPT = "kept";
 
     /** The text that replaces a failure cause. */
     String CAUSE = "erased";
+
+    /** Returns whether an event is an erasure's tombstone or a kept deletion. Neither may be given up, or fail a filter function. */
+    static boolean covers(Event event) {
+        return event.deleted() && event.headers().containsKey(HEADER);
+    }
 
     /**
      * The result of {@link #erase}.
@@ -33,6 +42,8 @@ public interface Erasures {
      * <ul>
      *   <li>turns every event into a tombstone of type {@code <entity type>.deleted} with the payload {@code null},
      *       only the {@link #HEADER} and no idempotency key;
+     *   <li>except that any other deletion whose payload holds only the id and the tenant keeps its type, payload and
+     *       revision, and is marked as {@link #KEPT};
      *   <li>appends one more such tombstone to every stream that the entity has reached;
      *   <li>clears the state.
      * </ul>
@@ -98,6 +109,7 @@ public interface Erasures {
      * What is known about an entity and a child.
      *
      * @param erasedVersion the version of the tombstone that ended the last erasure
+     * @param keptDeletion whether the event before that tombstone is a kept deletion
      * @param received whether the child, or a child below it, has applied or parked an event of the entity
      * @param unrecorded whether the child may hold the entity without a gate: the entity is older than the attachment,
      *     the child needs a rebuild or has discarded events, its other generation has the entity, or a child below it
@@ -108,6 +120,7 @@ public interface Erasures {
      */
     record OfChild(
             long erasedVersion,
+            boolean keptDeletion,
             boolean received,
             boolean unrecorded,
             boolean attachedBefore,

@@ -5,6 +5,7 @@ import dev.fanout.Event;
 import dev.fanout.Filter;
 import dev.fanout.internal.problem.MisspelledTypes;
 import dev.fanout.internal.runtime.CallWatchdog;
+import dev.fanout.internal.store.Erasures;
 import java.util.List;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -62,9 +63,9 @@ public record ChildFilter(
         return passesDeclarative(event) && (function == null || callWatchdog.test(guarded(function, event), event));
     }
 
-    /** Returns the function to call for an event: for a tombstone of an erasure, one that rejects instead of throwing. */
+    /** Returns the function to call for an event: for one that an erasure has changed, one that rejects instead of throwing. */
     public static Predicate<Event> guarded(Predicate<Event> function, Event event) {
-        if (!event.erased()) {
+        if (!Erasures.covers(event)) {
             return function;
         }
         return tombstone -> {

@@ -3,6 +3,7 @@ package dev.fanout.testkit.memory;
 
 import dev.fanout.Rebuild;
 import dev.fanout.internal.store.Attachments.Stored;
+import dev.fanout.internal.store.Erasures;
 import dev.fanout.internal.store.Erasures.ErasedTypes;
 import dev.fanout.internal.store.Erasures.OfChild;
 import dev.fanout.internal.store.Erasures.OfQueue;
@@ -46,6 +47,11 @@ final class ErasureEvidenceReader {
                                 : below.stream().anyMatch(one -> one.no() == rebuild.attachment()));
         return new OfChild(
                 erasure.version(),
+                database.entities
+                        .event(entity, erasure.version() - 1)
+                        .filter(event ->
+                                Erasures.KEPT.equals(event.facts().headers().get(Erasures.HEADER)))
+                        .isPresent(),
                 received,
                 unrecorded,
                 child.no() <= erasure.lastAttachment(),

@@ -60,7 +60,7 @@ record MemoryGains(MemoryDatabase database, NodeConnection nodeConnection) imple
     }
 
     private static boolean isErased(EventRow event) {
-        return event.facts().deleted() && event.facts().headers().containsKey(Erasures.HEADER);
+        return event.facts().deleted() && "true".equals(event.facts().headers().get(Erasures.HEADER));
     }
 
     private Predicate<EventRow> selection(Row row, String name, int stream, @Nullable Passed passed) {

@@ -64,7 +64,11 @@ public @interface FanoutEvent {
     String tenant() default "";
 
     /**
-     * Whether the event is a tombstone, which marks the entity as deleted.
+     * Whether the event is a tombstone, which marks the entity as deleted. Give it only the id and the tenant: {@link
+     * dev.fanout.Fanout#erase} then keeps it, so it still reaches its methods, which must delete the entity's data.
+     *
+     * <p>An erasure's own tombstones go only to a method for the type {@code <entity>.deleted}. They arrive as objects if
+     * {@link #id} and {@link #tenant} name the only fields of the class, and otherwise as null.
      *
      * @return true for a tombstone
      */

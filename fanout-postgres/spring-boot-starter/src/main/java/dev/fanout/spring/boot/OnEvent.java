@@ -27,6 +27,10 @@ import org.springframework.aot.hint.annotation.Reflective;
  *
  * <p>A tombstone is routed by its type, like any other event. {@link dev.fanout.Append#deleted()} writes the type {@code
  * <entity type>.deleted} and no payload, so the payload parameter is null.
+ *
+ * <p>An {@linkplain dev.fanout.Event#erased() erasure's tombstone} has that type too. It arrives as an object if the class has only
+ * the id and the tenant: see {@link FanoutEvent#deleted()}. For a class without that annotation, the method must name only such
+ * types, and the fields need the names that {@link dev.fanout.EventType#decode} lists.
  */
 @Documented
 @Target({ElementType.METHOD, ElementType.ANNOTATION_TYPE})

@@ -2,8 +2,9 @@
 -- Parameters: 1 attachment · 2 entity numbers (bigint[])
 -- Returns for each entity: its number, the erased event types, whether they are complete, the erased version, whether the child
 --   received it, whether it may have without a record, whether the attachment is older than the erasure, whether an
---   earlier attachment with another filter may have received it, and the child's stored filter and filter history ('' for none).
--- Reads: attachment, stream, rebuild, child_filter (small); cursor, one probe per partition; erasure, entity and erased_type by primary
+--   earlier attachment with another filter may have received it, the child's stored filter and filter history ('' for none), and
+--   whether the erasure ends with a kept deletion.
+-- Reads: attachment, stream, rebuild, child_filter (small); cursor, one probe per partition; erasure, entity, event and erased_type by
 --   key; gate and parked_entity, one probe per entity and attachment · Locks: nothing
 -- A history window removes gates, so an entity with expired events may have been received without a record.
 -- The children below count because a rebuild gives them events from the history, which did not pass through this child.
@@ -44,7 +45,9 @@ select r.entity_no, array(select t.event_type from ${schema}.erased_type t where
                    or exists (select from ${schema}.parked_entity p where p.attachment = a.no and p.entity_no = r.entity_no offset 0)),
        f.has_gaps or r.entity_no <= f.last_entity or ${schema}.expired_streams(r.entity_no, e.type) <> '{}'
            or exists (select from ${schema}.gate g where g.attachment = f.serving[1] and g.entity_no = r.entity_no offset 0),
-       f.attached_at < r.erased_at, f.had_other_filter and r.entity_no <= f.last_entity, f.filters
+       f.attached_at < r.erased_at, f.had_other_filter and r.entity_no <= f.last_entity, f.filters,
+       exists (select from ${schema}.event v
+                where v.entity_no = r.entity_no and v.version = r.version - 1 and v.headers ->> 'fanout-erased' = 'kept' offset 0)
   from facts f
  cross join pg_catalog.unnest(?::bigint[]) n (entity_no)
  cross join lateral (select o.* from ${schema}.erasure o where o.entity_no = n.entity_no limit 1) r

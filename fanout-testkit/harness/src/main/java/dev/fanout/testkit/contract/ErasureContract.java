@@ -11,6 +11,7 @@ import dev.fanout.InstanceSpec;
 import dev.fanout.ParkedEntity;
 import dev.fanout.Queue;
 import dev.fanout.Status;
+import dev.fanout.internal.store.Appends.NewEvent;
 import dev.fanout.internal.store.Blocks;
 import dev.fanout.internal.store.Blocks.Block;
 import dev.fanout.internal.store.Claims.Claim;
@@ -40,7 +41,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.Future;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -83,6 +86,101 @@ abstract class ErasureContract<T> extends QueueFixture<T> {
         assertThat(waiting())
                 .as("version 4 on one stream, and version 5 on both")
                 .isEqualTo(3);
+    }
+
+    @Test
+    void a_deletion_is_kept_only_if_it_holds_nothing_but_the_id_and_the_tenant() throws Exception {
+        List<String> kept = json(
+                "null",
+                "{}",
+                "42",
+                "'42'",
+                "{'id': '42'}",
+                "{'customer_no': 42}",
+                "{'id': 42, 'shop': 'acme'}",
+                "{'a': 'acme', 'customerId': '42'}",
+                "{'id': {'value': 42}, 'shop': {'name': 'acme'}}");
+        List<String> removed = json(
+                "'Ada'",
+                "true",
+                "[42]",
+                "[]",
+                "{'id': 43}",
+                "{'id': '042'}",
+                "{'id': 42.0}",
+                "{'id': null}",
+                "{'id': 42, 'age': 42}",
+                "{'id': 42, 'mail': 'ada@example.com'}",
+                "{'id': 42, 'vip': true}",
+                "{'id': 42, 'Ada': null}",
+                "{'id': 42, 'Ada': {}}",
+                "{'id': 42, 'tags': []}",
+                "{'id': 42, 'shop': 'bolt'}",
+                "{'employer': 'acme'}",
+                "{'id': 42, 'shop': 'acme', 'employer': 'acme'}",
+                "{'ada@example.com': 42}",
+                "{'tel5550100': 42}",
+                "{'id': {'Ada Lovelace': 42}}",
+                "{'id': {'name': 'Ada', 'value': 42}}",
+                "{'a': {'b': {'c': 42}}}");
+        EntityRef entity = new EntityRef("acme", "asset", "42");
+        AppendBuilder append = AppendBuilder.to(entity).event("{\"id\": 42}");
+        Stream.concat(kept.stream(), removed.stream()).forEach(payload -> append.event(closed(payload, Map.of())));
+        appended(append);
+
+        erasures.erase(List.of(entity));
+
+        List<Event> events = LongStream.rangeClosed(1, kept.size() + removed.size() + 2)
+                .mapToObj(version -> store.log().event(entity, version).orElseThrow())
+                .toList();
+        assertThat(events)
+                .filteredOn(event -> !event.erased())
+                .allMatch(event -> event.deleted() && event.type().equals("asset.closed"))
+                .extracting(event -> event.payload().json())
+                .isEqualTo(kept);
+        assertThat(events)
+                .filteredOn(Event::erased)
+                .extracting(Event::type, event -> event.payload().json())
+                .containsOnly(tuple("asset.deleted", "null"));
+    }
+
+    @Test
+    void a_kept_deletion_loses_its_key_and_all_headers_but_its_revision_and_outlasts_a_second_erasure()
+            throws Exception {
+        long a = read(assets(0)).get(0).entityNo();
+        Map<String, String> headers =
+                Map.of("user", "ada", "fanout-revision", "2", "fanout-revision-of", "asset.closed");
+        appended(AppendBuilder.to("a")
+                .key("k")
+                .event(closed("{}", Map.of("fanout-revision-of", "ada")))
+                .tombstone()
+                .event(closed("\"a\"", headers)));
+
+        erasures.erase(List.of(A));
+
+        assertThat(erasures.ofChild(child("search"), List.of(a)).values())
+                .extracting(OfChild::keptDeletion)
+                .containsExactly(true);
+        assertThat(appended(AppendBuilder.to("a").key("k").event())).containsExactly(written(8));
+
+        erasures.erase(List.of(A));
+
+        assertThat(erasures.ofChild(child("search"), List.of(a)).values())
+                .extracting(OfChild::keptDeletion)
+                .containsExactly(false);
+        assertThat(store.log().event(A, 4).map(Event::headers)).contains(Map.of(Erasures.HEADER, Erasures.KEPT));
+        assertThat(store.log().event(A, 5).map(Event::erased)).contains(true);
+        assertThat(store.log().event(A, 6).map(Event::headers))
+                .contains(Map.of(
+                        Erasures.HEADER, Erasures.KEPT, "fanout-revision", "2", "fanout-revision-of", "asset.closed"));
+    }
+
+    private static List<String> json(String... documents) {
+        return Stream.of(documents).map(text -> text.replace('\'', '"')).toList();
+    }
+
+    private static NewEvent closed(String payload, Map<String, String> headers) {
+        return new NewEvent(UUID.randomUUID(), "asset.closed", payload, headers, true, List.of());
     }
 
     @Test
@@ -153,9 +251,9 @@ abstract class ErasureContract<T> extends QueueFixture<T> {
         assertThat(evidence.ofChild(child("search"), all))
                 .isEqualTo(Map.of(
                         a,
-                        new OfChild(4, true, false, true, false, Set.of(""), types),
+                        new OfChild(4, false, true, false, true, false, Set.of(""), types),
                         b,
-                        new OfChild(4, false, false, true, false, Set.of(""), types)));
+                        new OfChild(4, false, false, false, true, false, Set.of(""), types)));
         assertThat(evidence.ofQueue(QUEUE, all))
                 .isEqualTo(Map.of(
                         a,

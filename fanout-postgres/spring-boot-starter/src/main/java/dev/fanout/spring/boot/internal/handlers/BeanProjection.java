@@ -13,6 +13,7 @@ import dev.fanout.internal.bridge.BatchMethod;
 import dev.fanout.internal.bridge.HandlerEntry;
 import dev.fanout.internal.bridge.ManagedStore;
 import dev.fanout.internal.bridge.SeparateCommits;
+import dev.fanout.internal.bridge.TypeRouting;
 import dev.fanout.internal.store.ProjectionAdapter;
 import dev.fanout.spring.boot.internal.handlers.InvocableMethod.Role;
 import dev.fanout.spring.boot.internal.transaction.SpringDeliveryInterceptor;
@@ -35,7 +36,8 @@ sealed class BeanProjection
                 ProjectionAdapter,
                 BatchMethod.Forwarding,
                 ManagedStore.Forwarding,
-                SeparateCommits {
+                SeparateCommits,
+                TypeRouting {
 
     private final Declared declared;
     private final Class<?> type;
@@ -80,6 +82,11 @@ sealed class BeanProjection
     @Override
     public final boolean commitsSeparately() {
         return managers().usesAnotherManager() && !ProjectionTarget.overridesBatch(type, declared.role());
+    }
+
+    @Override
+    public final boolean routesByType() {
+        return ProjectionTarget.interfaceOf(type, declared.role()) == null;
     }
 
     /** Obtains and checks the bean. Takes no lock, because creating a bean takes the container's. */

@@ -8,6 +8,7 @@ import dev.fanout.Projection;
 import dev.fanout.TransactionalProjection;
 import dev.fanout.internal.bridge.HandlerEntry;
 import dev.fanout.internal.bridge.SeparateCommits;
+import dev.fanout.internal.bridge.TypeRouting;
 import dev.fanout.internal.store.ProjectionAdapter;
 import dev.fanout.spring.boot.FanoutHandler;
 import dev.fanout.spring.boot.internal.transaction.JoiningAttributeSource;
@@ -21,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Calls the {@link FanoutHandler} methods with one name. It obtains their beans on first use. Thread-safe. */
 sealed class HandlerProjection
-        implements Projection, TransactionalProjection<Connection>, ProjectionAdapter, SeparateCommits
+        implements Projection, TransactionalProjection<Connection>, ProjectionAdapter, SeparateCommits, TypeRouting
         permits ListHandlerProjection {
 
     private final List<FanoutHandlerMethod> methods;

@@ -102,8 +102,8 @@ final class SkippedErasures {
                 + "' and skipped an erasure, so its store may still hold erased data";
         String remedy = (methods.usesOnEvent()
                         ? "Add an @OnEvent(\"" + type + "\") method"
-                        : "Add a @FanoutHandler(\"" + child + "\") method for a @FanoutEvent of that type (with the"
-                                + " same @Transactional as its other methods, and an Event parameter, as the payload is null)")
+                        : "Add a @FanoutHandler(\"" + child + "\") method for a @FanoutEvent of that type (with only"
+                                + " the id and the tenant, and the same @Transactional as its other methods)")
                 + " that deletes the entity's data, and "
                 + (endsWithReset ? "rebuild the child" : "delete the data of the entities erased so far")
                 + ". If the bean stores nothing, leave the method empty";

@@ -336,12 +336,12 @@ class HandlerRemediesTest {
             assertThat(erasureRemedies(context))
                     .singleElement()
                     .asString()
-                    .contains("same @Transactional", "Event parameter");
+                    .contains("same @Transactional", "only the id");
         });
 
         application(InTransaction.class, Deletion.class).run(context -> {
             erase(context, "2");
-            assertThat(received).contains("null 2");
+            assertThat(received).contains("Deleted[id=2] 2");
             assertThat(erasureRemedies(context)).isEmpty();
         });
     }

@@ -1,0 +1,62 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.testkit.memory;
+
+import dev.fanout.CodecException;
+import dev.fanout.EntityRef;
+import dev.fanout.Event;
+import dev.fanout.internal.store.Appends.NewEvent;
+import dev.fanout.internal.store.Erasures;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Decides which deletions an erasure keeps, as the SQL functions {@code erase_entities} and {@code holds_only_id} do. */
+record KeptDeletions(StoreConfig storeConfig) {
+
+    private static final String REVISION_OF = "fanout-revision-of";
+
+    /** Stands for any content other than an id or a tenant, which are never empty. */
+    private static final String OTHER = "";
+
+    /** Returns what remains of an event, or nothing if it becomes a tombstone. */
+    Optional<NewEvent> keep(NewEvent event, EntityRef entity) {
+        boolean isTombstone = event.type().equals(entity.type() + ".deleted")
+                && event.payload().strip().equals("null");
+        if (!event.deleted() || isTombstone || !holdsOnlyId(event.payload(), entity)) {
+            return Optional.empty();
+        }
+        Map<String, String> headers = new HashMap<>(event.headers());
+        headers.entrySet()
+                .removeIf(header -> !header.getKey().equals(Event.REVISION_HEADER)
+                        && !header.equals(Map.entry(REVISION_OF, event.type())));
+        headers.put(Erasures.HEADER, Erasures.KEPT);
+        return Optional.of(new NewEvent(event.id(), event.type(), event.payload(), headers, true, event.routes()));
+    }
+
+    private boolean holdsOnlyId(String json, EntityRef entity) {
+        if (json.matches("\\s*(null|\\{\\s*})\\s*")) {
+            return true;
+        }
+        String id = entity.id();
+        try {
+            return List.of(List.of(id), List.of(id, entity.tenant()), List.of(entity.tenant(), id))
+                    .contains(values(storeConfig.codec().decode(json, Object.class), 0)
+                            .toList());
+        } catch (CodecException readsNoTrees) {
+            return false;
+        }
+    }
+
+    private static Stream<String> values(@Nullable Object node, int depth) {
+        if (node instanceof Map<?, ?> members && !members.isEmpty() && depth < 2) {
+            return members.entrySet().stream()
+                    .flatMap(member -> member.getKey().toString().matches("[A-Za-z_-]{1,63}[0-9]?")
+                            ? values(member.getValue(), depth + 1)
+                            : Stream.of(OTHER));
+        }
+        return Stream.of(node instanceof String || node instanceof Number ? node.toString() : OTHER);
+    }
+}
