@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout;
 
-import dev.fanout.internal.json.TombstonePayloads;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -73,8 +72,7 @@ public final class EventType<P> {
     }
 
     /**
-     * Returns the type of the tombstones that {@link Append#deleted()} and {@link Fanout#erase} write. To receive an
-     * erasure's as an {@linkplain #decode object}, declare that name with {@link #deletion} instead.
+     * Returns the type of the tombstones that {@link Append#deleted()} and {@link Fanout#erase} write.
      *
      * @param entityType the entity type, such as {@code order}
      * @return the type {@code <entity type>.deleted}, which has no payload
@@ -105,9 +103,7 @@ public final class EventType<P> {
     }
 
     /**
-     * Decodes an event's payload. For an {@linkplain Event#erased() erasure's tombstone}, it creates an object from the
-     * entity if the class has a field {@code id} or {@code <entity type>Id}, and no other than {@code tenant} or {@code
-     * tenantId}. A field may be a string, a whole number, a UUID or an enum, or a value object with one such field.
+     * Decodes an event's payload.
      *
      * @param event an event of this type
      * @return the payload; null only for {@code Void}, or if the event has no payload, like a default tombstone
@@ -119,9 +115,6 @@ public final class EventType<P> {
         if (!matches(event)) {
             throw new IllegalArgumentException("the event has the type '" + event.type() + "', not '" + name
                     + "'; call matches(event) first, because an erasure passes every filter");
-        }
-        if (event.erased()) {
-            return TombstonePayloads.of(payloadClass, event.entity());
         }
         return payloadClass == Void.class ? null : event.payload().as(payloadClass);
     }

@@ -24,6 +24,7 @@ import dev.fanout.internal.bridge.CallThread;
 import dev.fanout.internal.bridge.DeliveryScope;
 import dev.fanout.internal.bridge.HandlerCall;
 import dev.fanout.internal.bridge.HandlerEntry;
+import dev.fanout.internal.bridge.TombstonePayloads;
 import dev.fanout.internal.cluster.FilterRollout;
 import dev.fanout.internal.engine.Engine;
 import dev.fanout.internal.lag.RenamedChildProblems;
@@ -586,8 +587,11 @@ public final class Fanout<T> implements AutoCloseable {
     }
 
     /** Decodes a typed handler's payload. A failure here is not the handler's own. */
+    @SuppressWarnings("NullAway") // as in EventType.decode
     static <P> P decodeForHandler(EventType<P> type, Event event) {
-        return HandlerEntry.before(() -> type.decode(event));
+        return event.erased()
+                ? TombstonePayloads.of(type.payloadClass(), event.entity())
+                : HandlerEntry.before(() -> type.decode(event));
     }
 
     /**

@@ -37,6 +37,11 @@ public final class FanoutBuilder<T> {
             }
 
             @Override
+            public boolean isTyped(ChildSpec<?> child) {
+                return child.isTyped();
+            }
+
+            @Override
             public <V> FilterSet<V> newFilterSet() {
                 return new FilterIndex<>();
             }

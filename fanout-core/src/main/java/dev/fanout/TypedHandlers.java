@@ -3,7 +3,6 @@ package dev.fanout;
 
 import dev.fanout.ChildSpec.TransactionalHandler;
 import dev.fanout.ChildSpec.TransactionalReset;
-import dev.fanout.internal.bridge.TypeRouting;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -91,9 +90,9 @@ record TypedHandlers<T>(
     TransactionalProjection<T> transactional() {
         TransactionalReset<T> action = reset;
         if (action == null) {
-            return (TransactionalProjection<T> & TypeRouting) this::route;
+            return this::route;
         }
-        class Resettable implements TransactionalProjection<T>, TypeRouting {
+        return new TransactionalProjection<>() {
             @Override
             public Outcome apply(Event event, T tx) throws Exception {
                 return route(event, tx);
@@ -106,16 +105,15 @@ record TypedHandlers<T>(
                     erasures.resolve(types());
                 }
             }
-        }
-        return new Resettable();
+        };
     }
 
     @SuppressWarnings("NullAway") // plain handlers ignore the transaction
     Projection plain() {
         if (reset == null) {
-            return (Projection & TypeRouting) event -> route(event, null);
+            return event -> route(event, null);
         }
-        class Resettable implements Projection, TypeRouting {
+        return new Projection() {
             @Override
             public Outcome apply(Event event) throws Exception {
                 return route(event, null);
@@ -125,8 +123,7 @@ record TypedHandlers<T>(
             public void reset() throws Exception {
                 transactional().reset(null);
             }
-        }
-        return new Resettable();
+        };
     }
 
     private Outcome route(Event event, T tx) throws Exception {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.bridge;
 
+import dev.fanout.ChildSpec;
 import dev.fanout.Children;
 import dev.fanout.Fanout;
 import dev.fanout.FanoutBuilder;
@@ -40,6 +41,9 @@ public final class EngineAccess {
 
         /** Implements {@link EngineAccess#newFilterSet}. */
         <V> FilterSet<V> newFilterSet();
+
+        /** Returns whether a child has the handlers of {@link ChildSpec#on}. */
+        boolean isTyped(ChildSpec<?> child);
     }
 
     /**
@@ -116,6 +120,15 @@ public final class EngineAccess {
     /** Returns an empty set of filters. Its class shares the package-private JSON reader of {@code Filter}. */
     public static <V> FilterSet<V> newFilterSet() {
         return Objects.requireNonNull(bridge).newFilterSet();
+    }
+
+    /** Returns whether a child has typed handlers, or a projection that is a {@link TypeRouting}. */
+    public static boolean routesByType(ChildSpec<?> child) {
+        Bridge installed = bridge;
+        Object projection = child.projection() != null ? child.projection() : child.transactional();
+        return projection instanceof TypeRouting routing
+                ? routing.routesByType()
+                : installed != null && installed.isTyped(child);
     }
 
     /** Returns the internal side of an engine. Use {@link #find} where a mock must be tolerated. */

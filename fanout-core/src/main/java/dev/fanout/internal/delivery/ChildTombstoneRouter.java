@@ -4,7 +4,7 @@ package dev.fanout.internal.delivery;
 import dev.fanout.ChildSpec;
 import dev.fanout.Event;
 import dev.fanout.Filter;
-import dev.fanout.internal.bridge.TypeRouting;
+import dev.fanout.internal.bridge.EngineAccess;
 import dev.fanout.internal.store.Cursors.Gate;
 import dev.fanout.internal.store.Cursors.ParkedRecord;
 import dev.fanout.internal.store.Erasures.OfChild;
@@ -35,7 +35,7 @@ import java.util.stream.Collectors;
  * resumed or was created by a repartition. If a history window has removed events of the entity, the tombstone goes
  * to every stream whose window has removed events of that type.
  *
- * <p>A {@link TypeRouting} projection without a method for the tombstone would only report that it keeps the data. It
+ * <p>A child that routes by type and has no method for the tombstone would only report that it keeps the data. It
  * gets no tombstone if it has received a kept deletion that is the entity's last event.
  */
 public final class ChildTombstoneRouter {
@@ -79,8 +79,7 @@ public final class ChildTombstoneRouter {
         this.ownFilter = DeclaredFilter.of(spec).text();
         this.isQueue = spec.kind() == ChildSpec.Kind.QUEUE;
         this.isExternal = spec.projection() != null || attachment.kindChanged();
-        Object projection = spec.projection() != null ? spec.projection() : spec.transactional();
-        this.routesByType = projection instanceof TypeRouting routing && routing.routesByType();
+        this.routesByType = EngineAccess.routesByType(spec);
         // A rename gives the child new leases.
         this.hasUntrackedDeliveries =
                 partition.lease().token() > 1 || !attachment.formerNames().isEmpty();

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.testkit.memory;
 
+import dev.fanout.Codec;
 import dev.fanout.CodecException;
 import dev.fanout.EntityRef;
 import dev.fanout.Event;
@@ -14,15 +15,22 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Decides which deletions an erasure keeps, as the SQL functions {@code erase_entities} and {@code holds_only_id} do. */
-record KeptDeletions(StoreConfig storeConfig) {
+final class KeptDeletions {
 
     private static final String REVISION_OF = "fanout-revision-of";
 
     /** Stands for any content other than an id or a tenant, which are never empty. */
     private static final String OTHER = "";
 
+    /** The application's codec may read no trees. This one is created when a payload first needs it. */
+    private static final class Reader {
+        static final Codec CODEC = Codec.defaultCodec();
+    }
+
+    private KeptDeletions() {}
+
     /** Returns what remains of an event, or nothing if it becomes a tombstone. */
-    Optional<NewEvent> keep(NewEvent event, EntityRef entity) {
+    static Optional<NewEvent> keep(NewEvent event, EntityRef entity) {
         boolean isTombstone = event.type().equals(entity.type() + ".deleted")
                 && event.payload().strip().equals("null");
         if (!event.deleted() || isTombstone || !holdsOnlyId(event.payload(), entity)) {
@@ -36,16 +44,15 @@ record KeptDeletions(StoreConfig storeConfig) {
         return Optional.of(new NewEvent(event.id(), event.type(), event.payload(), headers, true, event.routes()));
     }
 
-    private boolean holdsOnlyId(String json, EntityRef entity) {
+    private static boolean holdsOnlyId(String json, EntityRef entity) {
         if (json.matches("\\s*(null|\\{\\s*})\\s*")) {
             return true;
         }
         String id = entity.id();
         try {
             return List.of(List.of(id), List.of(id, entity.tenant()), List.of(entity.tenant(), id))
-                    .contains(values(storeConfig.codec().decode(json, Object.class), 0)
-                            .toList());
-        } catch (CodecException readsNoTrees) {
+                    .contains(values(Reader.CODEC.decode(json, Object.class), 0).toList());
+        } catch (CodecException beyondJacksonsLimits) {
             return false;
         }
     }

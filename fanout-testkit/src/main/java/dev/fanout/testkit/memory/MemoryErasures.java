@@ -31,15 +31,8 @@ final class MemoryErasures implements Erasures {
     private final NodeConnection nodeConnection;
     private final MemoryAppends appends;
     private final Platform platform;
-    private final KeptDeletions deletions;
 
-    MemoryErasures(
-            MemoryDatabase database,
-            NodeConnection nodeConnection,
-            MemoryAppends appends,
-            Platform platform,
-            KeptDeletions deletions) {
-        this.deletions = deletions;
+    MemoryErasures(MemoryDatabase database, NodeConnection nodeConnection, MemoryAppends appends, Platform platform) {
         this.database = database;
         this.nodeConnection = nodeConnection;
         this.appends = appends;
@@ -70,7 +63,10 @@ final class MemoryErasures implements Erasures {
                 record(entity, row);
                 database.audits.erase(entity);
                 database.timers.removeIf(timer -> timer.timer().entity().equals(entity));
-                database.entities.rewrite(entity, event -> erased(event, entity));
+                database.entities.rewrite(
+                        entity,
+                        event -> KeptDeletions.keep(event, entity)
+                                .orElseGet(() -> tombstone(event.id(), entity, event.routes())));
             });
         }
         return true;
@@ -121,10 +117,6 @@ final class MemoryErasures implements Erasures {
             }
             return found;
         });
-    }
-
-    private NewEvent erased(NewEvent event, EntityRef entity) {
-        return deletions.keep(event, entity).orElseGet(() -> tombstone(event.id(), entity, event.routes()));
     }
 
     private static NewEvent tombstone(UUID id, EntityRef entity, List<Route> routes) {

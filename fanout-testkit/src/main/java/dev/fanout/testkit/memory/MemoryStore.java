@@ -82,7 +82,7 @@ public final class MemoryStore extends Store<MemoryTransaction> {
                 new MemoryRebuildRequests(database, nodeConnection, storeConfig),
                 new MemoryAuditRecords(database, nodeConnection, storeConfig),
                 new MemoryRetention(database, nodeConnection),
-                new MemoryErasures(database, nodeConnection, appends, platform, new KeptDeletions(storeConfig)),
+                new MemoryErasures(database, nodeConnection, appends, platform),
                 new MemoryLagStore(database, nodeConnection),
                 new MemoryFailureFacts(database, nodeConnection),
                 new MemoryAcceptedLosses(database, nodeConnection),

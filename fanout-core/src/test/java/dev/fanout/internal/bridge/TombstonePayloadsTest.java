@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.fanout.internal.json;
+package dev.fanout.internal.bridge;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,13 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.fanout.internal.json;
+package dev.fanout.internal.bridge;
 
 import dev.fanout.EntityRef;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.Field;
+import java.lang.reflect.Modifier;
 import java.math.BigInteger;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.UUID;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -34,7 +36,7 @@ public final class TombstonePayloads {
     /** Returns null if the class has other fields, or cannot hold exactly this id and tenant. */
     public static <P> @Nullable P of(
             Class<P> type, EntityRef entity, Predicate<String> isId, Predicate<String> isTenant) {
-        List<Field> fields = PayloadClasses.fields(type);
+        List<Field> fields = fields(type);
         if (fields.stream().map(Field::getName).filter(isId).count() != 1
                 || !fields.stream().map(Field::getName).allMatch(isId.or(isTenant))) {
             return null;
@@ -50,10 +52,16 @@ public final class TombstonePayloads {
         }
     }
 
+    private static List<Field> fields(Class<?> type) {
+        return Stream.<Class<?>>iterate(type, Objects::nonNull, Class::getSuperclass)
+                .flatMap(each -> Stream.of(each.getDeclaredFields()))
+                .filter(field -> !Modifier.isStatic(field.getModifiers()))
+                .toList();
+    }
+
     /** Also creates a value object, such as {@code OrderId(UUID)}. */
     private static Object value(Class<?> type, String text) throws ReflectiveOperationException {
-        List<Field> fields =
-                type.isEnum() || type.getName().startsWith("java.") ? List.of() : PayloadClasses.fields(type);
+        List<Field> fields = type.isEnum() || type.getName().startsWith("java.") ? List.of() : fields(type);
         return fields.size() == 1
                 ? create(type, Map.of(fields.get(0), scalar(fields.get(0).getType(), text)))
                 : scalar(type, text);
