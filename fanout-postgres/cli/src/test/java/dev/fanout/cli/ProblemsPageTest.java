@@ -29,7 +29,6 @@ class ProblemsPageTest {
             ProblemKind.AUDIT_FINDINGS, "Audits",
             ProblemKind.DOCUMENT_TRIGGER, "Documents",
             ProblemKind.KAFKA_PARTITIONS_ADDED, "Kafka",
-            ProblemKind.RABBITMQ_TLS_UNVERIFIED, "RabbitMQ",
             ProblemKind.FILTER_ROLLOUT, "Rollouts and upgrades");
 
     @Test
