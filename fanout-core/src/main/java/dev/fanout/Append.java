@@ -246,7 +246,8 @@ public final class Append {
     }
 
     /**
-     * Adds a header to every event of this append.
+     * Adds a header to every event of this append. Sinks {@linkplain Event#withoutLocalHeaders() omit it} if its name
+     * starts with {@code local-} or {@code mdc-}.
      *
      * @param name the header's name; 1 to 127 printable characters
      * @param value the header's value; 0 to 8,192 characters

@@ -118,7 +118,8 @@ final class AsyncBatch {
         highestSent = Math.max(highestSent, index);
         try {
             CompletionStage<?> stage = Objects.requireNonNull(
-                    sink.send(events.get(index)), "the sink's sender returned null instead of a CompletionStage");
+                    sink.send(events.get(index).withoutLocalHeaders()),
+                    "the sink's sender returned null instead of a CompletionStage");
             inFlight.put(index, stage);
             if (Fanout.hasNoticedInterrupt()) {
                 throw new InterruptedException("the sender returned after the interrupt");

@@ -85,7 +85,8 @@ public abstract class AsyncSink implements Projection {
      * and {@link FailureKind} classifies the others. If the stage's value is an {@link Outcome}, such as {@link
      * Outcome#park}, it is the event's outcome. Any other value, including null, is an acknowledgement.
      *
-     * @param event the event, which may be a {@linkplain Event#deleted() tombstone}
+     * @param event the event {@linkplain Event#withoutLocalHeaders() without its local headers}. It may be a
+     *     {@linkplain Event#deleted() tombstone}
      * @return a stage that completes once the broker has stored the message. If it is a {@link Future}, the sink cancels
      *     it after a timeout or an interrupt
      * @throws Exception if the event cannot be sent; equivalent to returning a failed stage

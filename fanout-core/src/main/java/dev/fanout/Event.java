@@ -2,6 +2,7 @@
 package dev.fanout;
 
 import java.time.Instant;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
@@ -142,6 +143,29 @@ public record Event(
     public Event asReplayed() {
         return new Event(
                 id, entity, version, type, payload, headers, occurredAt, deleted, incarnation, tenantSequence, true);
+    }
+
+    /**
+     * Returns this event without the headers that must stay in the application: those whose names start with {@code mdc-} or
+     * {@code local-}, in any letter case. fanout's sinks and {@link AsyncSink} call this before they pass an event to a
+     * function or send it. Call it in a projection of your own that forwards headers.
+     *
+     * @return the event with its other headers, including the trace context
+     * @since 0.13.0
+     */
+    @CheckReturnValue
+    public Event withoutLocalHeaders() {
+        if (headers.keySet().stream().noneMatch(Event::isLocalHeader)) {
+            return this;
+        }
+        Map<String, String> others = new HashMap<>(headers);
+        others.keySet().removeIf(Event::isLocalHeader);
+        return new Event(
+                id, entity, version, type, payload, others, occurredAt, deleted, incarnation, tenantSequence, replayed);
+    }
+
+    private static boolean isLocalHeader(String name) {
+        return name.regionMatches(true, 0, "mdc-", 0, 4) || name.regionMatches(true, 0, "local-", 0, 6);
     }
 
     /**

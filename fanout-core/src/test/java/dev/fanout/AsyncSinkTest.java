@@ -12,6 +12,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
@@ -69,6 +70,21 @@ class AsyncSinkTest {
         assertThat(AsyncSink.of(event -> failedFuture(outage).thenApply(ack -> ack))
                         .apply(event("a1")))
                 .isEqualTo(Outcome.failed(outage));
+    }
+
+    @Test
+    void the_sender_gets_no_local_header_in_any_letter_case() {
+        Map<String, String> others = Map.of("traceparent", "00-a-b-01", "mdc", "1", "localized", "2", "x-local-a", "3");
+        Map<String, String> all = new HashMap<>(others);
+        Stream.of("mdc-user", "MDC-User", "local-auth-user", "LoCaL-").forEach(name -> all.put(name, "alice"));
+        Event a = event("a1");
+        Function<Map<String, String>, Event> with = headers ->
+                new Event(a.id(), a.entity(), 1, a.type(), a.payload(), headers, a.occurredAt(), true, 2, 3, true);
+        List<Event> received = new ArrayList<>();
+
+        assertThat(AsyncSink.of(event -> completedFuture(received.add(event))).apply(with.apply(all)))
+                .isEqualTo(APPLIED);
+        assertThat(received).containsExactly(with.apply(others));
     }
 
     @Test

@@ -117,6 +117,7 @@ class CallerContextTest {
             event.headers().keySet().stream()
                     .filter(name -> name.startsWith("mdc-"))
                     .forEach(name -> note("headers", name));
+            event.withoutLocalHeaders().headers().keySet().forEach(name -> note("sent by sinks", name));
             handle("plain", placed);
             MDC.put("locale", "left by the handler");
         }
@@ -187,6 +188,7 @@ class CallerContextTest {
             });
             assertThat(seen.get("spring")).hasSize(4).contains("1 a de ann[cn=a,ou=b]", "3 " + EMPTY);
             assertThat(seen.get("headers")).containsExactlyInAnyOrder("mdc-requestId", "mdc-locale");
+            assertThat(seen.getOrDefault("sent by sinks", Set.of())).isSubsetOf("traceparent");
             assertHandlersSaw(seen.get("spring"));
 
             // A value that no header can hold is left out, and the other values still travel.

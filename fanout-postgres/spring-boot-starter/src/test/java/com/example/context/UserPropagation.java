@@ -32,7 +32,7 @@ class UserPropagation implements FanoutCustomizer, FanoutInterceptor {
         return new Scope() {
             @Override
             public Map<String, String> headers(Append append) {
-                return Map.of("auth-user", user.getName(), "auth-roles", String.join("\n", roles));
+                return Map.of("local-auth-user", user.getName(), "local-auth-roles", String.join("\n", roles));
             }
 
             @Override
@@ -44,10 +44,10 @@ class UserPropagation implements FanoutCustomizer, FanoutInterceptor {
     public Scope beforeDelivery(Delivery delivery) {
         var headers = delivery.events().get(0).headers();
         var context = SecurityContextHolder.createEmptyContext();
-        if (delivery.events().size() == 1 && headers.containsKey("auth-user")) {
-            var roles = headers.getOrDefault("auth-roles", "").lines().toList();
+        if (delivery.events().size() == 1 && headers.containsKey("local-auth-user")) {
+            var roles = headers.getOrDefault("local-auth-roles", "").lines().toList();
             context.setAuthentication(UsernamePasswordAuthenticationToken.authenticated(
-                    headers.get("auth-user"), null, AuthorityUtils.createAuthorityList(roles)));
+                    headers.get("local-auth-user"), null, AuthorityUtils.createAuthorityList(roles)));
         }
         var previous = SecurityContextHolder.getContext();
         SecurityContextHolder.setContext(context);

@@ -12,7 +12,7 @@ import org.slf4j.MDC;
 /** Stores the listed MDC entries in the headers of each append, and restores them around each delivery. */
 public record MdcPropagation(List<String> keys) implements FanoutInterceptor {
 
-    /** Keeps the entries apart from the application's headers and from reserved ones. */
+    /** Keeps the entries apart from the application's headers and from reserved ones. Sinks omit this prefix. */
     private static final String PREFIX = "mdc-";
 
     @Override
