@@ -7,14 +7,13 @@ import com.rabbitmq.client.ConnectionFactory;
 import com.rabbitmq.client.SocketConfigurator;
 import com.rabbitmq.client.observation.ObservationCollector;
 import dev.fanout.FanoutException;
-import dev.fanout.Status.Problem;
-import dev.fanout.Status.Severity;
 import java.io.IOException;
 import java.net.Socket;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.TimeoutException;
+import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSocket;
 import javax.net.ssl.SSLSocketFactory;
 import org.jspecify.annotations.Nullable;
@@ -31,7 +30,6 @@ final class ConnectionSettings {
     private final Duration timeout;
 
     private ConnectionFactory current;
-    private volatile List<Problem> problems = List.of();
 
     ConnectionSettings(ConnectionFactory original, Duration timeout) {
         this.original = original;
@@ -55,22 +53,17 @@ final class ConnectionSettings {
         }
     }
 
-    private Connection connect(ConnectionFactory settings, List<Address> addresses, SocketConfigurator onSocket)
+    private static Connection connect(ConnectionFactory settings, List<Address> addresses, SocketConfigurator onSocket)
             throws IOException, TimeoutException {
-        String host =
-                addresses.isEmpty() ? settings.getHost() : addresses.get(0).getHost();
         ConnectionFactory factory = settings.clone();
         factory.setSocketConfigurator(socket -> {
             onSocket.configure(socket);
             settings.getSocketConfigurator().configure(socket);
-            problems = skipsHostNameCheck(socket) ? List.of(unverified(host)) : List.of();
+            if (skipsHostNameCheck(socket)) {
+                throw new SSLPeerUnverifiedException("the factory's TLS settings do not verify the host name");
+            }
         });
         return addresses.isEmpty() ? factory.newConnection("fanout") : factory.newConnection(addresses, "fanout");
-    }
-
-    /** Returns the problems of the last connection attempt's TLS settings. */
-    List<Problem> problems() {
-        return problems;
     }
 
     private static List<@Nullable Object> broker(ConnectionFactory factory) {
@@ -82,25 +75,16 @@ final class ConnectionSettings {
         return Arrays.asList(factory.getUsername(), factory.getPassword(), factory.getSocketFactory());
     }
 
-    /** The JDK hides a socket's trust manager, but the client's trust-all modes also omit the host name check. */
+    /**
+     * The JDK hides a socket's trust manager, but the client's trust-all modes also omit the host name check. The sink
+     * therefore refuses such a socket: if it added the check, it would accept any certificate that names the host.
+     */
     private static boolean skipsHostNameCheck(Socket socket) {
         if (!(socket instanceof SSLSocket tls)) {
             return false;
         }
         String algorithm = tls.getSSLParameters().getEndpointIdentificationAlgorithm();
         return algorithm == null || algorithm.isEmpty();
-    }
-
-    private static Problem unverified(String host) {
-        return new Problem(
-                "rabbitmq_tls_unverified",
-                host,
-                Severity.WARNING,
-                "The TLS connection to RabbitMQ at " + host + " does not verify the host name, and may trust any"
-                        + " certificate. Another server could receive the credentials and the events.",
-                "Call both useSslProtocol(SSLContext) and enableHostnameVerification() on the factory. In Spring Boot,"
-                        + " keep spring.rabbitmq.ssl.validate-server-certificate and verify-hostname true, and use"
-                        + " trust-store instead of bundle.");
     }
 
     private static ConnectionFactory copy(ConnectionFactory given, Duration timeout) {

@@ -8,6 +8,7 @@ import dev.fanout.FanoutException;
 import dev.fanout.OutageException;
 import dev.fanout.Outcome;
 import java.security.cert.CertificateException;
+import javax.net.ssl.SSLPeerUnverifiedException;
 import org.jspecify.annotations.Nullable;
 
 /** Turns what went wrong into outcomes that name the cause and the remedy. */
@@ -89,6 +90,14 @@ record Failures(String exchange, boolean skipsUnroutable) {
                 return outage(
                         String.valueOf(cause.getMessage()),
                         "check the broker's certificate against the trust store and the host name",
+                        failure);
+            }
+            if (cause instanceof SSLPeerUnverifiedException) {
+                return outage(
+                        String.valueOf(cause.getMessage()),
+                        "call useSslProtocol(SSLContext) and enableHostnameVerification() on the factory. In Spring Boot,"
+                                + " keep spring.rabbitmq.ssl.validate-server-certificate and verify-hostname true, and use"
+                                + " trust-store instead of bundle",
                         failure);
             }
             if (cause instanceof PossibleAuthenticationFailureException) {

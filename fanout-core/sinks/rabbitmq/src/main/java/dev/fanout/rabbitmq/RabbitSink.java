@@ -10,7 +10,6 @@ import dev.fanout.EntityRef;
 import dev.fanout.Event;
 import dev.fanout.Outcome;
 import dev.fanout.Projection;
-import dev.fanout.Status;
 import java.net.URI;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -31,7 +30,8 @@ import java.util.stream.Stream;
  *
  * <p>The sink owns one connection, and acknowledges an event once the broker has routed and confirmed its message. It
  * sends an entity's next message only then. A failure can repeat messages, so consumers compare {@link
- * Event#gateVersion()}.
+ * Event#gateVersion()}. The sink and its functions see each event {@linkplain Event#withoutLocalHeaders() without its
+ * local headers}.
  *
  * <p>A message that is too large, has a forbidden routing key or is otherwise refused parks its entity. So does an
  * unroutable one, unless the sink {@linkplain Builder#skipUnroutable() skips it}. A lost or blocked connection, a missing exchange, a
@@ -44,7 +44,6 @@ public final class RabbitSink implements Projection, AutoCloseable {
     /** Enough unconfirmed messages to share the broker's disk writes. A failure repeats at most this many. */
     private static final int WINDOW = 1_024;
 
-    private final ConnectionSettings settings;
     private final MessageLayout layout;
     private final Publisher publisher;
     private final AsyncSink batches;
@@ -52,7 +51,7 @@ public final class RabbitSink implements Projection, AutoCloseable {
 
     private RabbitSink(Builder builder) {
         this.timeout = builder.timeout;
-        this.settings = new ConnectionSettings(builder.factory, timeout);
+        ConnectionSettings settings = new ConnectionSettings(builder.factory, timeout);
         this.layout = new MessageLayout(builder.source, builder.routingKey, builder.listedKeys);
         this.publisher =
                 new Publisher(settings, builder.addresses, new Failures(builder.exchange, builder.skipsUnroutable));
@@ -69,7 +68,8 @@ public final class RabbitSink implements Projection, AutoCloseable {
      *
      * @param factory the broker's address, credentials and TLS settings. The sink uses a copy, with blocking I/O and
      *     without automatic recovery, and reconnects by itself. If that fails, it tries the factory's current
-     *     credentials and SSL context
+     *     credentials and SSL context. With TLS, the factory must verify the host name; otherwise the sink does not connect, and
+     *     reports an outage
      * @param exchange the exchange; the empty text is the default exchange, whose routing keys are the queues' names
      * @return a builder
      * @throws IllegalArgumentException if the exchange's name has more than 255 bytes
@@ -95,12 +95,6 @@ public final class RabbitSink implements Projection, AutoCloseable {
                     publisher.disconnect(new TimeoutException("no confirm within " + timeout.toMillis() + " ms")));
         }
         return outcomes;
-    }
-
-    /** Warns if the sink connects with TLS but does not verify the broker's host name. */
-    @Override
-    public List<Status.Problem> storeProblems() {
-        return settings.problems();
     }
 
     /** Leaves the queues as they are. A rebuild publishes the history again. */

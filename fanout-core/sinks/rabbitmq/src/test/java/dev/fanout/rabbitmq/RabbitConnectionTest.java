@@ -8,7 +8,6 @@ import dev.fanout.EntityRef;
 import dev.fanout.Event;
 import dev.fanout.OutageException;
 import dev.fanout.Outcome;
-import dev.fanout.Status;
 import dev.fanout.testkit.Events;
 import java.util.HashMap;
 import java.util.Map;
@@ -33,6 +32,8 @@ class RabbitConnectionTest {
     /** Reaches the broker, whose certificate names only its IP address. */
     private static final String WRONG_HOST = "localhost";
 
+    private static final String REFUSAL = "do not verify the host name";
+
     private final AnnotationConfigApplicationContext spring = new AnnotationConfigApplicationContext();
     private final String user = "user-" + UUID.randomUUID();
     private final Event event = Events.of(EntityRef.of("login", "a"), 1, "login.tried", "x");
@@ -52,10 +53,9 @@ class RabbitConnectionTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void a_verified_connection_publishes_without_a_warning(boolean boot) throws Exception {
+    void a_verified_connection_publishes(boolean boot) throws Exception {
         try (RabbitSink sink = tlsSink(boot, Broker.HOST, true)) {
             assertPublishes(sink);
-            assertThat(sink.storeProblems()).isEmpty();
         }
     }
 
@@ -75,21 +75,20 @@ class RabbitConnectionTest {
         }
     }
 
-    @Test
-    void tls_without_the_host_name_check_publishes_with_a_warning() throws Exception {
-        ConnectionFactory factory = broker.tlsFactory();
+    @ParameterizedTest
+    @ValueSource(strings = {Broker.HOST, WRONG_HOST})
+    void tls_without_the_host_name_check_is_refused(String host) throws Exception {
+        ConnectionFactory factory = tlsFactory(host, broker.sslContext());
         factory.setSocketConfigurator(socket -> {}); // replaces the configurator that checks the host name
         try (RabbitSink sink = RabbitSink.builder(factory, "shop").build()) {
-            assertPublishes(sink);
-            assertWarns(sink);
+            assertOutage(sink, REFUSAL, "enableHostnameVerification()");
         }
     }
 
     /** Whether these set-ups verify the certificate depends on the client's version. */
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void a_bare_uri_or_disabled_validation_never_accepts_an_untrusted_certificate_silently(boolean boot)
-            throws Exception {
+    void a_bare_uri_or_disabled_validation_never_accepts_an_untrusted_certificate(boolean boot) throws Exception {
         String uri = "amqps://" + Broker.HOST + ":" + broker.tlsPort;
         ConnectionFactory factory = new ConnectionFactory();
         factory.setUri(uri);
@@ -97,13 +96,13 @@ class RabbitConnectionTest {
                 ? springSink(Map.of(
                         "spring.rabbitmq.addresses", uri, "spring.rabbitmq.ssl.validate-server-certificate", false))
                 : RabbitSink.builder(factory, "shop").build()) {
-            assertWarnsOrFails(sink, "certification path");
+            assertRefusedOrRejected(sink, "certification path");
         }
     }
 
     /** Spring Boot 3.5 omits the host name check for an SSL bundle. Newer clients add it themselves. */
     @Test
-    void an_ssl_bundle_never_accepts_a_wrong_host_name_silently() throws Exception {
+    void an_ssl_bundle_never_accepts_a_wrong_host_name() throws Exception {
         RabbitSink sink = springSink(Map.of(
                 "spring.rabbitmq.addresses",
                 "amqps://" + WRONG_HOST + ":" + broker.tlsPort,
@@ -111,7 +110,7 @@ class RabbitConnectionTest {
                 "rabbit",
                 "spring.ssl.bundle.pem.rabbit.truststore.certificate",
                 broker.certificate()));
-        assertWarnsOrFails(sink, "matching " + WRONG_HOST);
+        assertRefusedOrRejected(sink, "matching " + WRONG_HOST);
     }
 
     @Test
@@ -143,7 +142,6 @@ class RabbitConnectionTest {
         try (RabbitSink sink = RabbitSink.builder(factory, "shop").build()) {
             factory.setUsername(user);
             assertPublishes(sink);
-            assertThat(sink.storeProblems()).isEmpty();
         }
     }
 
@@ -215,18 +213,12 @@ class RabbitConnectionTest {
         assertThat(broker.drain("logins")).isEmpty();
     }
 
-    private void assertWarnsOrFails(RabbitSink sink, String reason) throws Exception {
-        if (sink.apply(event).acknowledged()) {
-            assertWarns(sink);
-        } else {
-            assertOutage(sink, reason);
-        }
-    }
-
-    private static void assertWarns(RabbitSink sink) {
-        assertThat(sink.storeProblems()).singleElement().satisfies(problem -> {
-            assertThat(problem.kind()).isEqualTo("rabbitmq_tls_unverified");
-            assertThat(problem.severity()).isEqualTo(Status.Severity.WARNING);
-        });
+    /** The sink refuses settings without the host name check. With the check, the handshake rejects the certificate. */
+    private void assertRefusedOrRejected(RabbitSink sink, String rejection) throws Exception {
+        assertThat(sink.apply(event))
+                .isInstanceOfSatisfying(
+                        Outcome.Failed.class,
+                        failed -> assertThat(failed.cause().getMessage()).containsAnyOf(REFUSAL, rejection));
+        assertThat(broker.drain("logins")).isEmpty();
     }
 }

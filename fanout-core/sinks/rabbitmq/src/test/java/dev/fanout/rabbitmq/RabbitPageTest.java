@@ -56,7 +56,6 @@ class RabbitPageTest {
         factory.setUri(uri); // amqp://user:password@host:5672/vhost; for amqps, see TLS below
         RabbitSink sink = RabbitSink.builder(factory, "shop")
                 .routingKeys(Event::type, "order.placed", "order.paid")
-                .skipUnroutable()
                 .build();
         builder.child("orders-to-rabbit", c -> c.of("orders").selfGated(sink));
         // end

@@ -5,10 +5,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
 import com.rabbitmq.client.ConnectionFactory;
+import dev.fanout.EntityRef;
 import dev.fanout.Event;
+import dev.fanout.OutageException;
+import dev.fanout.Outcome;
+import dev.fanout.testkit.Events;
 import io.netty.handler.ssl.SslContextBuilder;
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.time.Duration;
 import java.util.List;
+import javax.net.ssl.SSLContext;
 import org.junit.jupiter.api.Test;
 
 class RabbitSinkBuilderTest {
@@ -37,6 +44,24 @@ class RabbitSinkBuilderTest {
 
         assertThat(factory.isAutomaticRecoveryEnabled()).isTrue();
         assertThat(factory.getConnectionTimeout()).isEqualTo(ConnectionFactory.DEFAULT_CONNECTION_TIMEOUT);
+    }
+
+    @Test
+    void tls_without_the_host_name_check_is_an_outage() throws Exception {
+        try (ServerSocket server = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            factory.setHost(Broker.HOST);
+            factory.setPort(server.getLocalPort());
+            factory.setSocketFactory(SSLContext.getDefault().getSocketFactory());
+            factory.setSocketConfigurator(socket -> {});
+            try (RabbitSink sink = builder.build()) {
+                assertThat(sink.apply(Events.of(EntityRef.of("order", "a"), 1, "order.placed", "x")))
+                        .isInstanceOfSatisfying(
+                                Outcome.Failed.class,
+                                failed -> assertThat(failed.cause())
+                                        .isInstanceOf(OutageException.class)
+                                        .hasMessageContaining("enableHostnameVerification()"));
+            }
+        }
     }
 
     @Test
