@@ -5,6 +5,7 @@ import dev.fanout.EntityRef;
 import dev.fanout.Status.Problem;
 import dev.fanout.Status.Severity;
 import dev.fanout.internal.bridge.FanoutThread;
+import dev.fanout.kafka.CleanupPolicies.Policy;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Arrays;
@@ -19,16 +20,11 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
-import org.apache.kafka.clients.admin.Admin;
-import org.apache.kafka.clients.admin.Config;
-import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.ProducerConfig;
 import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.config.ConfigResource;
-import org.apache.kafka.common.config.TopicConfig;
 import org.apache.kafka.common.errors.AuthorizationException;
 import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
@@ -47,7 +43,7 @@ import org.slf4j.LoggerFactory;
  * custom partitioner, the monitor reports only an increase that this process has seen.
  *
  * <p>It also reports a compacted topic in which a custom key stands for several entities, or in which a sampled
- * record has another key than its entity has now.
+ * record has another key than its entity has now, and a topic whose policy a deletion needed and could not read.
  */
 final class CompactionMonitor {
 
@@ -63,6 +59,8 @@ final class CompactionMonitor {
 
     private final Map<String, Object> settings;
     private final RecordLayout layout;
+    private final CleanupPolicies policies;
+    private final Set<String> unreadable = ConcurrentHashMap.newKeySet();
     private final Map<String, Set<String>> writtenTypes = new ConcurrentHashMap<>();
     private final Map<String, Problem> changedKeys = new ConcurrentHashMap<>();
     private final Map<String, Integer> partitionCounts = new ConcurrentHashMap<>();
@@ -82,6 +80,18 @@ final class CompactionMonitor {
     CompactionMonitor(Map<String, Object> producerSettings, RecordLayout layout) {
         settings = producerSettings;
         this.layout = layout;
+        policies = new CleanupPolicies(producerSettings);
+    }
+
+    /** Reads the policy for a deletion. If that is refused, returns false and reports the topic until a read succeeds. */
+    boolean isCompacted(String topic, Duration timeout) throws ExecutionException, InterruptedException {
+        Policy policy = policies.read(topic, timeout);
+        if (policy == Policy.UNREADABLE) {
+            unreadable.add(topic);
+        } else {
+            unreadable.remove(topic);
+        }
+        return policy == Policy.COMPACTED;
     }
 
     /** Records the number of partitions that the producer uses, and checks the topic in the background if it is new. */
@@ -135,8 +145,9 @@ final class CompactionMonitor {
     }
 
     List<Problem> problems() {
-        return Stream.of(problems, keyProblems, changedKeys)
-                .flatMap(byTopic -> byTopic.values().stream())
+        return Stream.concat(
+                        Stream.of(problems, keyProblems, changedKeys).flatMap(byTopic -> byTopic.values().stream()),
+                        unreadable.stream().map(CompactionMonitor::policyUnknown))
                 .toList();
     }
 
@@ -150,6 +161,7 @@ final class CompactionMonitor {
                 Thread.currentThread().interrupt();
             }
         }
+        policies.close();
     }
 
     private synchronized void wake() {
@@ -171,9 +183,7 @@ final class CompactionMonitor {
                     nextRound = System.nanoTime() + INTERVAL.toNanos();
                     due.addAll(watched);
                 }
-                if (!due.isEmpty()) {
-                    checkDueTopics();
-                }
+                checkDueTopics();
             } catch (InterruptedException | RuntimeException e) {
                 LOG.debug("The check for added partitions ended early", e);
             }
@@ -181,30 +191,25 @@ final class CompactionMonitor {
     }
 
     private void checkDueTopics() throws InterruptedException {
-        Admin admin = Admin.create(ConnectionSettings.admin(settings));
-        try {
-            for (String topic : List.copyOf(due)) {
-                if (closed) {
-                    return;
-                }
-                due.remove(topic);
-                try {
-                    record(topic, check(admin, topic));
-                } catch (ExecutionException | RuntimeException e) {
-                    if (e.getCause() instanceof UnknownTopicOrPartitionException) {
-                        // The next write to a topic of this name starts a new check.
-                        partitionCounts.remove(topic);
-                        problems.remove(topic);
-                        changedKeys.remove(topic);
-                    } else {
-                        due.add(topic);
-                        LOG.debug("Cannot check the topic {} for added partitions yet", topic, e);
-                    }
+        for (String topic : List.copyOf(due)) {
+            if (closed) {
+                return;
+            }
+            due.remove(topic);
+            try {
+                record(topic, check(topic));
+            } catch (ExecutionException | RuntimeException e) {
+                if (e.getCause() instanceof UnknownTopicOrPartitionException) {
+                    // The next write to a topic of this name starts a new check.
+                    partitionCounts.remove(topic);
+                    unreadable.remove(topic);
+                    problems.remove(topic);
+                    changedKeys.remove(topic);
+                } else {
+                    due.add(topic);
+                    LOG.debug("Cannot check the topic {} for added partitions yet", topic, e);
                 }
             }
-        } finally {
-            Thread.interrupted();
-            admin.close(Duration.ZERO);
         }
     }
 
@@ -216,28 +221,20 @@ final class CompactionMonitor {
         }
     }
 
-    private @Nullable Problem check(Admin admin, String topic) throws ExecutionException, InterruptedException {
-        ConfigResource resource = new ConfigResource(ConfigResource.Type.TOPIC, topic);
-        try {
-            ConfigEntry policy = admin.describeConfigs(List.of(resource))
-                    .all()
-                    .get()
-                    .getOrDefault(resource, new Config(List.of()))
-                    .get(TopicConfig.CLEANUP_POLICY_CONFIG);
-            if (policy == null || !String.valueOf(policy.value()).contains(TopicConfig.CLEANUP_POLICY_COMPACT)) {
-                keyProblems.remove(topic);
-                changedKeys.remove(topic);
-                return null;
-            }
-            reportSharedKeys(topic, Severity.ERROR, "");
-        } catch (ExecutionException e) {
-            if (!(e.getCause() instanceof AuthorizationException)) {
-                throw e;
-            }
+    private @Nullable Problem check(String topic) throws ExecutionException, InterruptedException {
+        Policy policy = policies.read(topic, SAMPLE_TIMEOUT);
+        if (policy == Policy.UNREADABLE) {
             reportSharedKeys(
                     topic, Severity.WARNING, " Allow the producer DescribeConfigs, so that the sink can check.");
             return grown.contains(topic) ? suspected(topic) : null;
         }
+        unreadable.remove(topic);
+        if (policy == Policy.NOT_COMPACTED) {
+            keyProblems.remove(topic);
+            changedKeys.remove(topic);
+            return null;
+        }
+        reportSharedKeys(topic, Severity.ERROR, "");
         return isAffected(topic) ? confirmed(topic) : null;
     }
 
@@ -353,6 +350,16 @@ final class CompactionMonitor {
                         + " holds records under keys that the sink no longer uses. Updates,"
                         + " deletes and erasures do not replace them.",
                 "Publish to a new topic, rebuild the child, move the consumers, and delete this topic.");
+    }
+
+    private static Problem policyUnknown(String topic) {
+        return new Problem(
+                "kafka_policy_unknown",
+                topic,
+                Severity.WARNING,
+                "The sink may not read the cleanup.policy of the Kafka topic " + topic + ", so no null record has"
+                        + " followed a deletion. If the topic is compacted, it keeps the deleted keys.",
+                "Allow the producer DescribeConfigs on the topic. If the topic is compacted, then rebuild the child.");
     }
 
     private static Problem suspected(String topic) {

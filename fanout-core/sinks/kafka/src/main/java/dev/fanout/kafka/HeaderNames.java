@@ -28,6 +28,9 @@ final class HeaderNames {
     /** Marks a value that the application's serializer wrote, which is not the payload's JSON. */
     static final String SERIALIZED = "fanout_serialized";
 
+    /** Marks a record that repeats a tombstone with a null value, so that compaction removes its key. */
+    static final String FOLLOW_UP = "fanout_followup";
+
     /** Names the additional header that holds the event type. */
     static final String TYPE_HEADER = "fanout_typeheader";
 

@@ -31,6 +31,9 @@ import org.jspecify.annotations.Nullable;
  * Repeated and older versions can arrive, so the store must compare {@link Event#gateVersion()}. One thread per assigned
  * partition calls the projection, which must therefore be thread-safe.
  *
+ * <p>In a compacted topic, a record with a null value follows a deletion. The runner skips it if it has read the deletion.
+ * Otherwise, as after compaction, the projection receives the deletion with a null payload.
+ *
  * <p>An event that is not acknowledged blocks its partition and is retried with backoff, unless a {@linkplain
  * Builder#deadLetterTopic dead-letter topic} accepts it. Other partitions continue, and the runner stays in the group.
  * {@link #problems()} and the log name the topic, partition and offset.

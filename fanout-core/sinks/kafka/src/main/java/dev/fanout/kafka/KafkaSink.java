@@ -43,7 +43,13 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The sink owns an idempotent producer, and acknowledges an event once all in-sync replicas have its record. An
  * entity's records go to one partition in version order. A failure can repeat records, so consumers compare {@link
- * Event#gateVersion()}. {@link KafkaRecords} restores the events.
+ * Event#gateVersion()}. {@link KafkaRecords} restores the events. The sink and its functions see each event
+ * {@linkplain Event#withoutLocalHeaders() without its local headers}.
+ *
+ * <p>Compaction removes a key only after a null value. If a {@linkplain Event#deleted() tombstone}'s record has a value and
+ * its topic is compacted, a record with a null value therefore follows it. The sink reads the topic's {@code
+ * cleanup.policy} first, which needs the permission {@code DescribeConfigs}. Without it, the sink sends one record and
+ * {@linkplain #storeProblems() warns}.
  *
  * <p>A record that is too large parks its entity. An unreachable broker, a missing topic and refused credentials are
  * outages, which park nothing. With placeholders or {@link Builder#topics}, however, a topic that is missing or refused parks
@@ -172,7 +178,8 @@ public final class KafkaSink implements Projection, AutoCloseable {
      * compacted topic whose keys have moved to other partitions. The sink checks a topic in the background, every
      * ten minutes and when the number of partitions changes. With placeholders, it starts at the topic's first write.
      * A compacted topic in which a {@linkplain Builder#key(Function) custom key} is shared has the problem {@code
-     * kafka_key_shared}, and one that holds records under an earlier key has {@code kafka_key_changed}.
+     * kafka_key_shared}, and one that holds records under an earlier key has {@code kafka_key_changed}. A topic whose policy
+     * the sink could not read for a tombstone has {@code kafka_policy_unknown}.
      *
      * @return the problems, with the topic as their subject
      */
@@ -385,7 +392,10 @@ public final class KafkaSink implements Projection, AutoCloseable {
          * the value is the JSON text {@code null}. In the Debezium layout, this applies to every event without a payload,
          * as {@code route.tombstone.on.empty.payload} does.
          *
-         * @param enabled by default true; in the Debezium layout, true only for {@link Encoding#PLAIN} values
+         * <p>Passing false also omits the null record that follows a tombstone in a compacted topic, which then keeps the key.
+         *
+         * @param enabled by default true; in the Debezium layout, true only for {@link Encoding#PLAIN} values. Every
+         *     default has the null record in a compacted topic
          * @return this builder
          */
         public Builder nullTombstones(boolean enabled) {
@@ -394,8 +404,8 @@ public final class KafkaSink implements Projection, AutoCloseable {
         }
 
         /**
-         * Sets whether the record of a {@linkplain Event#deleted() tombstone} has the event's payload. Compaction keeps the key
-         * of such a record. With false, the sink treats every tombstone as one without a payload: its value is null, its headers
+         * Sets whether the record of a {@linkplain Event#deleted() tombstone} has the event's payload. In a compacted topic, a
+         * null record follows such a record. With false, the sink treats every tombstone as one without a payload: its value is null, its headers
          * stay, and the functions of {@link #topics} and {@link #value} are not called for it. The stored event and {@link
          * KafkaSink#storeId()} do not change.
          *
@@ -467,6 +477,7 @@ public final class KafkaSink implements Projection, AutoCloseable {
                     debeziumKey,
                     valueEncoding,
                     nulls,
+                    nullValues == null || nullValues,
                     tombstonePayloads,
                     typeHeader,
                     topicChoice,

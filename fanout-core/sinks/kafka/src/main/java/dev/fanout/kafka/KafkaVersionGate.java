@@ -28,7 +28,8 @@ import org.apache.kafka.streams.state.Stores;
  * to {@code KStream.processValues} directly after the source. It needs the optional dependency {@code kafka-streams}.
  *
  * <p>A state store keeps each entity's highest {@link Event#gateVersion()}. A tombstone's entry stays, so an older event
- * cannot recreate a deleted entity.
+ * cannot recreate a deleted entity. The null record that follows a deletion in a compacted topic counts as a repeat. If
+ * the records go on to another compacted topic, set {@link KafkaSink.Builder#tombstonePayloads} to false.
  *
  * <p>With {@code processing.guarantee=exactly_once_v2}, downstream topics and state stores receive each version at most
  * once and in increasing order. With {@code at_least_once}, the records after the last commit can pass again after a

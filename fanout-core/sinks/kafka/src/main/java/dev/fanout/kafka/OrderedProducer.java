@@ -6,6 +6,7 @@ import dev.fanout.OutageException;
 import dev.fanout.Outcome;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -135,10 +136,11 @@ final class OrderedProducer {
     private List<Send> sendAll(List<Event> batch, long deadline) throws InterruptedException {
         long lastStart = deadline - maxBlock(timeout).toNanos();
         List<Send> sends = new ArrayList<>(batch.size());
+        Map<String, Boolean> compacted = new HashMap<>();
         for (Event event : batch) {
             List<ProducerRecord<byte[], byte[]>> records;
             try {
-                records = layout.records(event);
+                records = new ArrayList<>(layout.records(event));
             } catch (TopicChoice.UndeclaredTopicException undeclared) {
                 sends.add(Send.refused("", Outcome.park(String.valueOf(undeclared.getMessage()))));
                 break;
@@ -155,6 +157,14 @@ final class OrderedProducer {
                         return sends;
                     }
                 }
+                try {
+                    if (layout.needsFollowUp(event, record) && isCompacted(record.topic(), compacted, deadline)) {
+                        records.add(i + 1, layout.followUp(event, record));
+                    }
+                } catch (ExecutionException failure) {
+                    sends.add(Send.refused(record.topic(), outage(record.topic(), failure)));
+                    return sends;
+                }
                 compaction.observeType(record.topic(), event.entity().type());
                 if (layout.customKey() != null) {
                     compaction.observeKey(record.topic(), record.key(), event.entity());
@@ -170,6 +180,25 @@ final class OrderedProducer {
             }
         }
         return sends;
+    }
+
+    /** Asks once for each batch and topic. A failure aborts the producer, whose metadata may list a deleted topic. */
+    private boolean isCompacted(String topic, Map<String, Boolean> known, long deadline)
+            throws ExecutionException, InterruptedException {
+        Boolean compacted = known.get(topic);
+        if (compacted == null) {
+            try {
+                producer.partitionsFor(topic); // Lets the brokers create the topic, as a send would.
+                compacted = compaction.isCompacted(topic, Duration.ofNanos(deadline - nanoTime.getAsLong()));
+            } catch (InterruptException interrupted) {
+                throw unwrap(interrupted);
+            } catch (ExecutionException | RuntimeException failure) {
+                abort(failure instanceof ExecutionException ? Objects.requireNonNull(failure.getCause()) : failure);
+                throw new ExecutionException(failure);
+            }
+            known.put(topic, compacted);
+        }
+        return compacted;
     }
 
     /** Returns false if the record is known to have failed. */
@@ -203,8 +232,7 @@ final class OrderedProducer {
             }
             return fault.confirmed() ? topicFault(topic, fault.cause()) : Outcome.retry(PROBE_INTERVAL);
         } catch (InterruptException interrupted) {
-            Thread.interrupted();
-            throw (InterruptedException) new InterruptedException().initCause(interrupted);
+            throw unwrap(interrupted);
         } catch (KafkaException failure) {
             return outage(topic, failure);
         }
@@ -261,8 +289,7 @@ final class OrderedProducer {
                 }
             });
         } catch (InterruptException interrupted) {
-            Thread.interrupted(); // The client has set the flag again, which would make close fail.
-            throw (InterruptedException) new InterruptedException().initCause(interrupted);
+            throw unwrap(interrupted);
         } catch (RuntimeException failure) {
             abort(failure);
             result.complete(outage(topic, failure));
@@ -278,6 +305,11 @@ final class OrderedProducer {
             send.outcome().complete(outage(send.topic(), failure));
             return send.outcome().join();
         }
+    }
+
+    private static InterruptedException unwrap(InterruptException interrupted) {
+        Thread.interrupted(); // The client has set the flag again, which would make close fail.
+        return (InterruptedException) new InterruptedException().initCause(interrupted);
     }
 
     private static Outcome tooLarge(String topic, int size, boolean byBroker) {

@@ -63,7 +63,7 @@ final class PartitionWorker {
         }
     }
 
-    /** A buffered record. Only the worker's thread uses the mutable fields. */
+    /** A buffered record. Once it is in the buffer, only the worker's thread uses the mutable fields. */
     private static final class Entry {
         final ConsumerRecord<byte[], byte[]> record;
         final int bytes;
@@ -88,6 +88,7 @@ final class PartitionWorker {
 
     // Guarded by this.
     private final Deque<Entry> buffer = new ArrayDeque<>();
+    private final RecentDeletions deletions = new RecentDeletions();
     private long bufferedBytes;
     private boolean stopped;
     private boolean calling;
@@ -120,6 +121,7 @@ final class PartitionWorker {
     synchronized void add(List<ConsumerRecord<byte[], byte[]>> records) {
         for (ConsumerRecord<byte[], byte[]> record : records) {
             Entry entry = new Entry(record);
+            entry.done = deletions.isFollowUp(record.headers());
             buffer.add(entry);
             bufferedBytes += entry.bytes;
         }
@@ -222,8 +224,11 @@ final class PartitionWorker {
 
     /** Waits for records. Returns an empty list after {@link #stop()}. */
     private synchronized List<Entry> nextBatch() {
+        // A follow-up is done when it arrives, and a buffer of only such records would give an empty batch.
+        removeDone();
         while (!stopped && (buffer.isEmpty() || !mayCall())) {
             awaitSignal(Long.MAX_VALUE);
+            removeDone();
         }
         List<Entry> batch = new ArrayList<>();
         long bytes = 0;

@@ -25,6 +25,7 @@ import org.jspecify.annotations.Nullable;
  * @param debeziumKey the key's encoding in the Debezium layout, or null for the default layout
  * @param valueEncoding the value's encoding
  * @param nullValues whether a tombstone without a payload has a null value; in the Debezium layout, any such event
+ * @param followUps whether a record with a null value may follow a tombstone's record
  * @param tombstonePayloads whether a tombstone's record has its payload
  * @param typeHeader an additional header for the event type, if any
  * @param topicChoice the choice of a topic per event, if any
@@ -37,6 +38,7 @@ record RecordLayout(
         @Nullable Encoding debeziumKey,
         Encoding valueEncoding,
         boolean nullValues,
+        boolean followUps,
         boolean tombstonePayloads,
         @Nullable String typeHeader,
         @Nullable TopicChoice topicChoice,
@@ -88,7 +90,8 @@ record RecordLayout(
     }
 
     /** Returns an event's records. A tombstone has one for each topic, and only the chosen topic gets its payload. */
-    List<ProducerRecord<byte[], byte[]>> records(Event event) {
+    List<ProducerRecord<byte[], byte[]>> records(Event delivered) {
+        Event event = delivered.withoutLocalHeaders();
         if (topicChoice == null) {
             return List.of(encode(event));
         }
@@ -97,6 +100,18 @@ record RecordLayout(
                 .filter(name -> event.deleted() || name.equals(chosen))
                 .map(name -> encode(event, name, name.equals(chosen)))
                 .toList();
+    }
+
+    /** Whether one of an event's records needs a {@link #followUp} if its topic is compacted. */
+    boolean needsFollowUp(Event event, ProducerRecord<byte[], byte[]> record) {
+        return followUps && event.deleted() && record.value() != null;
+    }
+
+    /** Returns the record with which compaction removes a tombstone's key. Its null MUST NOT pass through an encoding. */
+    ProducerRecord<byte[], byte[]> followUp(Event event, ProducerRecord<byte[], byte[]> record) {
+        List<Header> headers = headers(event.withoutLocalHeaders(), false);
+        add(headers, HeaderNames.FOLLOW_UP, "true");
+        return new ProducerRecord<>(record.topic(), null, record.key(), null, headers);
     }
 
     ProducerRecord<byte[], byte[]> encode(Event event) {

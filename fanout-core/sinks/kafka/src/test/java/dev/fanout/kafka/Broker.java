@@ -51,7 +51,7 @@ final class Broker implements AutoCloseable {
     private Process process;
     private Admin admin;
 
-    private Broker() throws IOException {
+    private Broker(String... settings) throws IOException {
         directory = Files.createTempDirectory("fanout-kafka");
         InetAddress loopback = InetAddress.getLoopbackAddress();
         int controllerPort;
@@ -60,7 +60,9 @@ final class Broker implements AutoCloseable {
             port = first.getLocalPort();
             controllerPort = second.getLocalPort();
         }
-        Files.writeString(directory.resolve("server.properties"), """
+        Files.writeString(
+                directory.resolve("server.properties"),
+                """
                 process.roles=broker,controller
                 node.id=1
                 listeners=PLAINTEXT://127.0.0.1:%1$d,CONTROLLER://127.0.0.1:%2$d
@@ -84,7 +86,10 @@ final class Broker implements AutoCloseable {
                 num.network.threads=2
                 num.io.threads=2
                 """.formatted(
-                port, controllerPort, directory.resolve("data").toString().replace('\\', '/')));
+                                        port,
+                                        controllerPort,
+                                        directory.resolve("data").toString().replace('\\', '/'))
+                        + String.join("\n", settings));
     }
 
     /** Returns the running broker that the tests of this JVM share. Do not close it. */
@@ -98,9 +103,10 @@ final class Broker implements AutoCloseable {
         return shared;
     }
 
-    static Broker start() {
+    /** Starts a broker of its own. Each setting is a line of {@code server.properties}, and overrides the default. */
+    static Broker start(String... settings) {
         try {
-            Broker broker = new Broker();
+            Broker broker = new Broker(settings);
             broker.restart();
             return broker;
         } catch (IOException failure) {

@@ -6,11 +6,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.fanout.Append;
+import dev.fanout.EntityRef;
 import dev.fanout.Fanout;
 import dev.fanout.FanoutBuilder;
 import dev.fanout.Outcome;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.spring.boot.FanoutCustomizer;
+import dev.fanout.testkit.Drained;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
 import java.sql.Connection;
@@ -75,6 +77,30 @@ class DebeziumCutOverTest {
             runner.start();
             await().atMost(PATIENCE).until(() -> applied.equals(List.of("OrderPaid")));
         }
+    }
+
+    @Test
+    void an_erasure_ends_with_a_null_value_in_a_compacted_topic(TestDatabase database) throws Exception {
+        String topic = broker.createTopic("outbox.event.Customer", 1, Map.of("cleanup.policy", "compact"));
+        database.reset();
+        Beans beans = new Beans();
+        try (var pool = database.pool(6);
+                KafkaSink sink = beans.outboxSink(broker.bootstrapServers())) {
+            FanoutBuilder<Connection> builder =
+                    Fanout.builder(PostgresStore.of(pool)).stream("outbox", s -> s.entities("Customer"));
+            beans.outboxToKafka(sink).customize(builder);
+            try (Fanout<Connection> fanout = builder.build()) {
+                fanout.start();
+                fanout.inTransaction(
+                        tx -> fanout.append(tx, Append.to("Customer", "7").event("CustomerMoved", 1)));
+                Drained.await(fanout, PATIENCE);
+                fanout.erase(EntityRef.of("Customer", "7"));
+                Drained.await(fanout, PATIENCE);
+            }
+        }
+        assertThat(broker.read(topic))
+                .map(record -> record.value() == null ? null : new String(record.value(), UTF_8))
+                .containsExactly("1", "null", null);
     }
 
     private KafkaProjectionRunner.Builder runner(String topic) {

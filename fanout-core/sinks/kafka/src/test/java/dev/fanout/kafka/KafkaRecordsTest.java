@@ -86,6 +86,31 @@ class KafkaRecordsTest {
     }
 
     @Test
+    void local_headers_reach_no_record_and_no_envelope() {
+        Map<String, String> headers = new HashMap<>(Map.of("traceparent", "00-a-b-01", "localized", "yes"));
+        Stream.of("mdc-user", "MDC-User", "local-auth-user", "Local-Roles").forEach(name -> headers.put(name, "alice"));
+        Event deleted = event(ORDER, "1", headers, true);
+
+        for (KafkaSink.Builder builder : List.of(
+                builder(),
+                builder().debezium(Encoding.PLAIN, Encoding.EXPANDED_JSON),
+                builder().topics(event -> "orders", "refunds"),
+                builder().value(event -> event.headers().toString(), new StringSerializer(), "text/plain"))) {
+            RecordLayout layout = builder.layout();
+            assertThat(layout.records(deleted))
+                    .flatMap(record -> List.of(record, layout.followUp(deleted, record)))
+                    .allSatisfy(record -> {
+                        assertThat(record.headers())
+                                .map(header -> header.key() + "=" + new String(header.value(), UTF_8))
+                                .contains("traceparent=00-a-b-01", "localized=yes")
+                                .noneMatch(header -> header.contains("alice"));
+                        assertThat(record.value() == null ? "" : new String(record.value(), UTF_8))
+                                .doesNotContain("alice");
+                    });
+        }
+    }
+
+    @Test
     void the_headers_of_a_dead_letter_copy_are_not_part_of_the_event() {
         ConsumerRecord<byte[], byte[]> record = record(builder(), PLACED);
         record.headers().add("kafka_dlt-original-offset", new byte[8]);

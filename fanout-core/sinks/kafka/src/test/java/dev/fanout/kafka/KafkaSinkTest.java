@@ -12,6 +12,8 @@ import dev.fanout.OutageException;
 import dev.fanout.Outcome;
 import dev.fanout.internal.bridge.Acknowledgements;
 import dev.fanout.testkit.Events;
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -109,6 +111,19 @@ class KafkaSinkTest {
         };
         try (KafkaSink sink = mocked(KafkaSink.builder(SETTINGS, "events.{type}"), true)) {
             assertThat(outage(sink.apply(FIRST))).contains("no metadata", "brokers are reachable");
+        }
+    }
+
+    @Test
+    void a_deletion_waits_while_no_broker_answers_for_the_policy_of_its_topic() throws Exception {
+        try (ServerSocket silent = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
+                KafkaSink sink = mocked(
+                        KafkaSink.builder(Map.of("bootstrap.servers", "127.0.0.1:" + silent.getLocalPort()), "orders")
+                                .timeout(Duration.ofMillis(100)),
+                        true)) {
+            assertThat(outage(sink.apply(TestRecords.deletion(FIRST.entity(), 1))))
+                    .contains("brokers are reachable");
+            assertThat(producers.get(0).history()).isEmpty();
         }
     }
 

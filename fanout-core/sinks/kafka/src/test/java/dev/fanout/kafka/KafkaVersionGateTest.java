@@ -78,6 +78,16 @@ class KafkaVersionGateTest {
     }
 
     @Test
+    void the_null_record_that_follows_a_deletion_is_a_repeat() {
+        Event deletion = TestRecords.deletion(EntityRef.of("asset", "a"), 2);
+        ProducerRecord<byte[], byte[]> followUp = TestRecords.followUp("assets", deletion);
+        pipe(deletion);
+        input.pipeInput(new TestRecord<>(followUp.key(), followUp.value(), followUp.headers()));
+
+        assertThat(passed).containsExactly(deletion);
+    }
+
+    @Test
     void a_lower_version_passes_after_a_database_restore() {
         pipe(event("a", 5), event("a", 4).in(100), event("a", 5).in(100), event("a", 6));
 

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.fanout.CodecException;
+import dev.fanout.EntityRef;
 import dev.fanout.Event;
 import dev.fanout.Fanout;
 import dev.fanout.OutageException;
@@ -90,6 +91,36 @@ class PartitionWorkerTest {
         until(() -> offset() == 4);
         assertThat(applied).containsExactly("a1", "a2");
         assertThat(deadLetters.history()).singleElement().matches(copy -> copy.value().length == 2);
+    }
+
+    @Test
+    void a_null_record_is_applied_only_if_its_deletion_was_not_read() {
+        Event read = TestRecords.deletion(EntityRef.of("asset", "a"), 2);
+        Event compacted = TestRecords.deletion(EntityRef.of("asset", "b"), 2);
+        start(this::apply);
+        add(read, event("c", 1));
+        until(() -> offset() == 2);
+
+        worker.add(List.of(consumed(TestRecords.followUp("assets", read))));
+        until(() -> offset() == 3);
+        worker.add(List.of(consumed(TestRecords.followUp("assets", compacted))));
+        until(() -> offset() == 4);
+
+        assertThat(applied).containsExactly("a2", "c1", "b2");
+    }
+
+    @Test
+    void a_null_record_does_not_move_the_offset_past_its_failing_deletion() {
+        Event deletion = TestRecords.deletion(EntityRef.of("asset", "a"), 2);
+        start(event -> broken.get() ? count(Outcome.retry(Duration.ZERO)) : apply(event));
+        add(deletion);
+        worker.add(List.of(consumed(TestRecords.followUp("assets", deletion))));
+
+        until(() -> calls.get() > 3);
+        assertThat(offset()).isZero();
+        broken.set(false);
+        until(() -> offset() == 2);
+        assertThat(applied).containsExactly("a2");
     }
 
     static Stream<Outcome> neverDeadLettered() {
@@ -346,13 +377,16 @@ class PartitionWorkerTest {
     private void add(Event... events) {
         List<ConsumerRecord<byte[], byte[]>> records = new ArrayList<>();
         for (Event event : events) {
-            ProducerRecord<byte[], byte[]> sent = TestRecords.record("assets", 3, event);
-            ConsumerRecord<byte[], byte[]> record =
-                    new ConsumerRecord<>("assets", 3, nextOffset++, sent.key(), sent.value());
-            sent.headers().forEach(record.headers()::add);
-            records.add(record);
+            records.add(consumed(TestRecords.record("assets", 3, event)));
         }
         worker.add(records);
+    }
+
+    private ConsumerRecord<byte[], byte[]> consumed(ProducerRecord<byte[], byte[]> sent) {
+        ConsumerRecord<byte[], byte[]> record =
+                new ConsumerRecord<>("assets", 3, nextOffset++, sent.key(), sent.value());
+        sent.headers().forEach(record.headers()::add);
+        return record;
     }
 
     private Outcome apply(Event event) {

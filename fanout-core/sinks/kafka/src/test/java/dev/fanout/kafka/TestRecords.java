@@ -37,6 +37,19 @@ final class TestRecords {
         return new ProducerRecord<>(topic, partition, record.key(), record.value(), record.headers());
     }
 
+    /** Returns a tombstone with a payload. */
+    static Event deletion(EntityRef entity, long version) {
+        Event event = Events.of(entity, version, "asset.scrapped", "worn");
+        return new Event(
+                event.id(), entity, version, event.type(), event.payload(), Map.of(), event.occurredAt(), true);
+    }
+
+    /** Returns the null record that follows a deletion in a compacted topic. */
+    static ProducerRecord<byte[], byte[]> followUp(String topic, Event deletion) {
+        RecordLayout layout = KafkaSink.builder(Map.of(), topic).layout();
+        return layout.followUp(deletion, layout.encode(deletion));
+    }
+
     /** Returns a record such as Debezium's outbox router writes. */
     static ProducerRecord<byte[], byte[]> debezium(String topic) {
         ProducerRecord<byte[], byte[]> record = new ProducerRecord<>(topic, "42".getBytes(UTF_8), "1".getBytes(UTF_8));

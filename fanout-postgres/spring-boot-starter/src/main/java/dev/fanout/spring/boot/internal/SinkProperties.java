@@ -75,8 +75,8 @@ public record SinkProperties(
      * @param stream Stream or documents to publish.
      * @param topic Topic, in which {type} and {tenant} stand for those of the entity. By default the child's name.
      * @param source Value of the header ce_source.
-     * @param tombstonePayloads Whether the record of a deleted entity has the event's payload. With false its value is null, so
-     *     that compaction removes the key.
+     * @param tombstonePayloads Whether the record of a deleted entity has the event's payload. In a compacted topic, a
+     *     record with a null value follows it. With false, every topic gets one record with a null value.
      * @param fromHistory Whether a new sink first receives the stream's history.
      * @param dropBehind Whether the stream's retention may remove events that the sink has not read. By default they wait.
      * @param enabled Whether this process declares the sink.
