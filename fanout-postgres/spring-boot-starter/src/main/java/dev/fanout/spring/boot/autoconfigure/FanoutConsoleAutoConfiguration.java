@@ -10,7 +10,6 @@ import dev.fanout.spring.boot.internal.console.ConsoleRuntimeHints;
 import dev.fanout.spring.boot.internal.console.ConsoleServlet;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.InitializingBean;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
@@ -28,7 +27,7 @@ import org.springframework.util.function.SingletonSupplier;
 
 /**
  * Serves the web console in a servlet application if {@code fanout.console.enabled} is true. The application's security filters
- * decide which users reach it.
+ * authenticate its users, who need the role {@code fanout.console.role}.
  */
 @AutoConfiguration(after = FanoutAutoConfiguration.class)
 @ConditionalOnSwitch(name = "fanout.enabled", matchIfMissing = true)
@@ -91,16 +90,10 @@ public final class FanoutConsoleAutoConfiguration {
         /** Resolves the console late. Otherwise the engine and all projections would be created while the container starts. */
         @Bean
         ServletRegistrationBean<ConsoleServlet> fanoutConsoleServlet(
-                ObjectProvider<Console> console, ConsoleProperties properties, BeanFactory beans) {
-            String path = properties.mountPath();
-            if (!beans.containsBean("springSecurityFilterChain")) {
-                LOG.warn("The fanout console at " + path + " is not protected by Spring Security. Every client that "
-                        + "reaches this server can " + (properties.writable() ? "discard events and " : "")
-                        + "read entity ids and errors. Add spring-boot-starter-security, or restrict " + path
-                        + "/** by other means.");
-            }
+                ObjectProvider<Console> console, ConsoleProperties properties) {
             return new ServletRegistrationBean<>(
-                    new ConsoleServlet(SingletonSupplier.of(console::getObject), properties), path + "/*");
+                    new ConsoleServlet(SingletonSupplier.of(console::getObject), properties),
+                    properties.mountPath() + "/*");
         }
     }
 }

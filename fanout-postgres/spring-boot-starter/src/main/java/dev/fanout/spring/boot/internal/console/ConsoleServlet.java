@@ -18,7 +18,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.springframework.security.web.csrf.CsrfToken;
 
-/** Passes requests to the {@link Console} after the application's filters, including Spring Security's, have run. */
+/** Passes the requests of operators to the {@link Console}. The application's filters, such as Spring Security's, authenticate them. */
 public final class ConsoleServlet extends HttpServlet {
 
     private static final long serialVersionUID = 1L;
@@ -27,6 +27,7 @@ public final class ConsoleServlet extends HttpServlet {
     private final transient Supplier<Console> console;
     private final String path;
     private final boolean hasForms;
+    private final @Nullable String role;
 
     /**
      * Creates the servlet.
@@ -38,11 +39,14 @@ public final class ConsoleServlet extends HttpServlet {
         this.console = console;
         this.path = properties.mountPath();
         this.hasForms = properties.writable();
+        this.role = properties.requiredRole();
     }
 
     @Override
     protected void service(HttpServletRequest request, HttpServletResponse response) throws IOException {
-        Console.Response answer = console.get().handle(convert(request));
+        // Loopback gets no exception, because proxies and sidecars connect from there.
+        Console.Response answer =
+                role == null || request.isUserInRole(role) ? console.get().handle(convert(request)) : forbidden();
         response.setStatus(answer.status());
         answer.headers().forEach((name, value) -> {
             if (name.equalsIgnoreCase("Set-Cookie")) {
@@ -55,6 +59,17 @@ public final class ConsoleServlet extends HttpServlet {
         if (!request.getMethod().equals("HEAD")) {
             response.getOutputStream().write(answer.body());
         }
+    }
+
+    /** Does not use {@code sendError}, because Boot's error page hides the message. */
+    private Console.Response forbidden() {
+        String text = "The fanout console requires the role " + role
+                + ". Log in as a user who has it, or name another role in"
+                + " fanout.console.role. If a gateway admits only operators to this path, set fanout.console.protected-by-gateway=true.\n";
+        return new Console.Response(
+                403,
+                Map.of("Content-Type", "text/plain; charset=utf-8", "Cache-Control", "no-store"),
+                text.getBytes(StandardCharsets.UTF_8));
     }
 
     /** The context path and {@code isSecure} reflect forwarded headers if the application is configured to trust them. */

@@ -10,6 +10,7 @@ import dev.fanout.testkit.memory.MemoryStore;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.aot.hint.RuntimeHints;
 import org.springframework.aot.hint.predicate.RuntimeHintsPredicates;
@@ -40,19 +41,47 @@ class ConsoleConfigurationTest {
     }
 
     @Test
-    void an_unprotected_console_warns_and_is_read_only_by_default(CapturedOutput output) {
+    void the_console_is_read_only_by_default() {
         servlet.withPropertyValues(ENABLED).run(context -> {
             ServletRegistrationBean<?> registration = context.getBean(ServletRegistrationBean.class);
             assertThat(registration.getUrlMappings()).containsExactly("/fanout/*");
-            assertThat(output.getAll()).contains("console at /fanout is not protected");
 
             MockHttpServletRequest request = new MockHttpServletRequest("POST", "/fanout/actions/pause");
             request.setPathInfo("/actions/pause");
+            request.addUserRole("OPERATOR");
             MockHttpServletResponse response = new MockHttpServletResponse();
             registration.getServlet().service(request, response);
             assertThat(response.getStatus()).isEqualTo(403);
             assertThat(response.getContentAsString()).containsIgnoringCase("read-only");
         });
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "writable=true,,403",
+        "writable=true,CUSTOMER,403",
+        "writable=true,OPERATOR,200",
+        "role=SRE,OPERATOR,403",
+        "role=SRE,SRE,200",
+        "protected-by-gateway=true,,200"
+    })
+    void only_the_role_or_a_gateway_admits_a_request(String property, String role, int status) {
+        servlet.withPropertyValues(ENABLED, "fanout.console." + property).run(context -> {
+            MockHttpServletRequest request = new MockHttpServletRequest("GET", "/fanout/assets/console.css");
+            request.setPathInfo("/assets/console.css");
+            if (role != null) {
+                request.addUserRole(role);
+            }
+            MockHttpServletResponse response = new MockHttpServletResponse();
+            context.getBean(ServletRegistrationBean.class).getServlet().service(request, response);
+            assertThat(response.getStatus()).isEqualTo(status);
+        });
+    }
+
+    @Test
+    void a_blank_role_is_refused() {
+        servlet.withPropertyValues(ENABLED, "fanout.console.role=")
+                .run(context -> assertThat(context).getFailure().hasStackTraceContaining("name a role"));
     }
 
     @Test

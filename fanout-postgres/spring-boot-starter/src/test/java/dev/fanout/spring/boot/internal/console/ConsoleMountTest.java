@@ -144,13 +144,12 @@ class ConsoleMountTest {
     }
 
     @Test
-    void the_applications_rules_decide_which_users_reach_the_console(CapturedOutput output) throws Exception {
+    void the_applications_rules_decide_which_users_reach_the_console() throws Exception {
         for (String path : new String[] {"", "/", "/queues", "/assets/console.css"}) {
             assertThat(send(request(CONSOLE + path)).statusCode()).as(path).isEqualTo(401);
             assertThat(send(as("carl", CONSOLE + path)).statusCode()).as(path).isEqualTo(403);
             assertThat(send(as("olga", CONSOLE + path)).statusCode()).as(path).isEqualTo(200);
         }
-        assertThat(output.getAll()).doesNotContain("is not protected");
     }
 
     @Test
