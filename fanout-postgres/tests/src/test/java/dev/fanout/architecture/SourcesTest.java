@@ -88,11 +88,16 @@ class SourcesTest {
     void the_outer_modules_use_only_the_internal_classes_that_the_code_map_names() {
         assertThat(foreignInternals("fanout-postgres/cli", "fanout-postgres/console"))
                 .containsOnly("dev.fanout.postgres.internal.doctor.DiskReport");
-        assertThat(foreignInternals("fanout-core/sinks")).containsOnly("dev.fanout.internal.failure.FailurePolicy");
+        assertThat(foreignInternals("fanout-core/sinks"))
+                .containsOnly(
+                        "dev.fanout.internal.failure.FailurePolicy",
+                        "dev.fanout.internal.runtime.SanitizingLogger",
+                        "dev.fanout.internal.runtime.Throwables");
         assertThat(foreignInternals("fanout-postgres/spring-boot-starter"))
                 .filteredOn(name -> !name.startsWith("dev.fanout.spring."))
                 .containsOnly(
                         "dev.fanout.jdbc.internal.ThreadTransaction",
+                        "dev.fanout.internal.runtime.SanitizingLogger",
                         "dev.fanout.internal.runtime.Throwables",
                         "dev.fanout.documents.internal.definition.LoaderCall");
     }
