@@ -136,7 +136,7 @@ public final class Fanout<T> implements AutoCloseable {
     /**
      * Describes an exception as the engine stores it, for code that delivers events itself. The first line is a summary
      * with the root cause. The cause chain and the first frames of application code follow. Values in Jackson's messages
-     * are removed; control characters are not escaped.
+     * and in SQL errors are removed; control characters are not escaped.
      *
      * @param failure the exception
      * @return at most 4,000 characters

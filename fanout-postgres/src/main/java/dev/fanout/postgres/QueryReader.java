@@ -6,6 +6,7 @@ import static dev.fanout.postgres.QueryShape.join;
 import dev.fanout.Audit;
 import dev.fanout.EntityRef;
 import dev.fanout.FanoutException;
+import dev.fanout.internal.bridge.SqlErrorRedactor;
 import dev.fanout.jdbc.internal.OutsideTransactionConnectionSource;
 import dev.fanout.postgres.QueryShape.Column;
 import java.sql.Connection;
@@ -359,13 +360,9 @@ final class QueryReader {
         }
     }
 
-    /** PostgreSQL quotes the values that it rejects, so such an error loses its quoted text, its details and its cause. */
+    /** PostgreSQL quotes the values that it rejects, so such an error loses them, its details and its cause. */
     private FanoutException failure(boolean writes, SQLException e) {
-        String line = Objects.toString(e.getMessage(), "")
-                .lines()
-                .findFirst()
-                .orElse("")
-                .replaceFirst("^ERROR: ", "");
+        String line = SqlErrorRedactor.message(e).lines().findFirst().orElse("");
         String state = Objects.toString(e.getSQLState(), "");
         String remedy;
         if (state.equals("42501")) {
@@ -378,7 +375,7 @@ final class QueryReader {
             remedy = isAboutData(e) || state.startsWith("42") ? "; correct the query or the rows" : "";
         }
         String message = QueryShape.subject(query) + (writes ? " cannot be repaired: " : " cannot be read: ")
-                + FanoutException.oneLine(state.startsWith("22") ? line.replaceAll("\".*\"|\".*", "\"...\"") : line)
+                + FanoutException.oneLine(line)
                 + " (SQLSTATE " + state + ")" + remedy;
         return isAboutData(e) ? new FanoutException(message) : new FanoutException(message, e);
     }

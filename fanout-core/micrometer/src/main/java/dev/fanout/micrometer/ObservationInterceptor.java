@@ -7,11 +7,13 @@ import dev.fanout.Event;
 import dev.fanout.FanoutException;
 import dev.fanout.FanoutInterceptor;
 import dev.fanout.Outcome;
+import dev.fanout.internal.runtime.RedactedException;
 import io.micrometer.observation.Observation;
 import io.micrometer.observation.ObservationRegistry;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -106,7 +108,9 @@ public final class ObservationInterceptor implements FanoutInterceptor {
 
         @Override
         public void failed(Throwable failure) {
-            observation.error(failure);
+            // Tracing handlers record the error at once. The meters' tags read its class when the observation stops.
+            observation.error(RedactedException.of(failure, UnaryOperator.identity()));
+            observation.getContext().setError(failure);
         }
 
         @Override

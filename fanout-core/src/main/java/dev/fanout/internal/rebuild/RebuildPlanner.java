@@ -11,6 +11,7 @@ import dev.fanout.StartRefusedException;
 import dev.fanout.StreamSpec;
 import dev.fanout.UnknownChildException;
 import dev.fanout.internal.bridge.ManagedStore;
+import dev.fanout.internal.runtime.Throwables;
 import dev.fanout.internal.store.History;
 import dev.fanout.internal.store.Inclusions;
 import dev.fanout.internal.store.Layout;
@@ -145,7 +146,8 @@ public record RebuildPlanner<T>(Storage<T> store, EngineConfig<T> engineConfig, 
                 }
             }
         } catch (Exception failure) {
-            throw new StartRefusedException("child '" + child.name() + "' is not rebuilt: " + failure, failure);
+            throw new StartRefusedException(
+                    "child '" + child.name() + "' is not rebuilt: " + Throwables.text(failure), failure);
         }
         if (refusal.isPresent()) {
             throw refused(child, refusal.get());
@@ -167,7 +169,7 @@ public record RebuildPlanner<T>(Storage<T> store, EngineConfig<T> engineConfig, 
         } catch (Exception failure) {
             throw new StartRefusedException(
                     "child '" + child.name() + "' is not rebuilt: its generation " + generation + " can't be opened: "
-                            + failure,
+                            + Throwables.text(failure),
                     failure);
         }
     }

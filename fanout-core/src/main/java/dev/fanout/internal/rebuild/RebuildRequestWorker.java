@@ -5,6 +5,7 @@ import dev.fanout.StartRefusedException;
 import dev.fanout.StoreUnavailableException;
 import dev.fanout.internal.runtime.NextStep;
 import dev.fanout.internal.runtime.SanitizingLogger;
+import dev.fanout.internal.runtime.Throwables;
 import dev.fanout.internal.runtime.Worker;
 import dev.fanout.internal.store.RebuildRequests;
 import dev.fanout.internal.store.RebuildRequests.Request;
@@ -49,7 +50,7 @@ public final class RebuildRequestWorker implements Worker {
             requests.refuse(
                     request.id(),
                     "child '" + request.child() + "' is not rebuilt: node "
-                            + planner.engineConfig().nodeName() + " failed with " + failure);
+                            + planner.engineConfig().nodeName() + " failed with " + Throwables.text(failure));
         }
     }
 

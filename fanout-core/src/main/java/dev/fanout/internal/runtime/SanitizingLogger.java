@@ -2,7 +2,6 @@
 package dev.fanout.internal.runtime;
 
 import dev.fanout.FanoutException;
-import dev.fanout.internal.json.JacksonExceptionRedactor;
 import java.util.Arrays;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
@@ -16,9 +15,6 @@ import org.slf4j.spi.LocationAwareLogger;
  * payload: it escapes every message, and the messages of a logged exception and its causes.
  */
 public final class SanitizingLogger {
-
-    /** Bounds the copy of an exception whose causes or suppressed exceptions form a cycle. */
-    private static final int MAX_EXCEPTIONS = 50;
 
     private final Logger logger;
 
@@ -62,8 +58,9 @@ public final class SanitizingLogger {
     private void log(
             int level, BiConsumer<String, @Nullable Throwable> plain, String format, @Nullable Object[] arguments) {
         int count = arguments.length;
-        Throwable failure =
-                count > 0 && arguments[count - 1] instanceof Throwable last ? new Copier().safe(last, false) : null;
+        Throwable failure = count > 0 && arguments[count - 1] instanceof Throwable last
+                ? RedactedException.of(last, FanoutException::oneLine)
+                : null;
         Object[] shown = Arrays.stream(arguments, 0, failure == null ? count : count - 1)
                 .map(argument -> argument instanceof Throwable cause ? Throwables.text(cause) : argument)
                 .toArray();
@@ -73,50 +70,6 @@ public final class SanitizingLogger {
             located.log(null, SanitizingLogger.class.getName(), level, message, null, failure);
         } else {
             plain.accept(message, failure);
-        }
-    }
-
-    /** Replaces an exception by a copy only where it, or an exception that it refers to, has unsafe text. */
-    private static final class Copier {
-
-        private int remaining = MAX_EXCEPTIONS;
-
-        /** Causes of a Jackson exception show only their class: they quote the value that failed to convert. */
-        @SuppressWarnings("ReferenceEquality") // the same instance means that nothing had to change
-        Throwable safe(Throwable original, boolean classOnly) {
-            String text =
-                    classOnly ? original.getClass().getName() : FanoutException.oneLine(Throwables.text(original));
-            Redacted copy = new Redacted(text);
-            try {
-                copy.setStackTrace(original.getStackTrace());
-                if (--remaining <= 0) {
-                    return copy;
-                }
-                boolean unchanged = text.equals(original.toString());
-                Throwable cause = original.getCause();
-                if (cause != null) {
-                    copy.initCause(safe(cause, classOnly || JacksonExceptionRedactor.isJackson(original)));
-                    unchanged &= copy.getCause() == cause;
-                }
-                for (Throwable suppressed : original.getSuppressed()) {
-                    Throwable safe = safe(suppressed, classOnly);
-                    copy.addSuppressed(safe);
-                    unchanged &= safe == suppressed;
-                }
-                return unchanged ? original : copy;
-            } catch (RuntimeException | StackOverflowError broken) {
-                return copy;
-            }
-        }
-    }
-
-    /** Stands for another exception in a stack trace. Its message begins with the class of that exception. */
-    private static final class Redacted extends Exception {
-
-        private static final long serialVersionUID = 1L;
-
-        Redacted(String text) {
-            super(text);
         }
     }
 }

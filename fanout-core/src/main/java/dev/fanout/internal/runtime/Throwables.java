@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.runtime;
 
+import dev.fanout.internal.bridge.SqlErrorRedactor;
 import dev.fanout.internal.json.JacksonExceptionRedactor;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -18,16 +19,16 @@ public final class Throwables {
     private Throwables() {}
 
     /**
-     * Describes an exception without the payload values that Jackson puts into its messages, even if application code
-     * has wrapped Jackson's exception. Falls back to the class name if the exception's methods throw or recurse
-     * forever.
+     * Describes an exception without the payload values that Jackson and SQL errors put into their messages, even if
+     * application code has wrapped them. Falls back to the class name if the exception's methods throw or recurse forever.
      */
     public static String text(Throwable cause) {
         try {
             if (JacksonExceptionRedactor.isJackson(cause)) {
                 return cause.getClass().getName() + ": " + JacksonExceptionRedactor.describe(cause);
             }
-            return JacksonExceptionRedactor.withoutCopiedMessage(redacted(String.valueOf(cause.toString()), cause));
+            String text = redacted(String.valueOf(cause.toString()), cause);
+            return SqlErrorRedactor.redact(JacksonExceptionRedactor.withoutCopiedMessage(text), cause);
         } catch (Throwable broken) {
             return cause.getClass().getName();
         }

@@ -5,11 +5,13 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.fanout.Fanout;
 import dev.fanout.FanoutException;
+import dev.fanout.internal.runtime.Throwables;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.ExecutionException;
+import java.util.regex.Pattern;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.producer.KafkaProducer;
@@ -67,7 +69,8 @@ record DeadLetters(Producer<byte[], byte[]> producer, String group, String topic
         record.headers().forEach(headers::add);
         String trace = Fanout.describeFailure(cause);
         String message = cause.getCause() == null
-                ? cause.getMessage()
+                ? Throwables.text(cause)
+                        .replaceFirst("^" + Pattern.quote(cause.getClass().getName()) + "(: )?", "")
                 : trace.lines().findFirst().orElse("");
         Throwable nested = cause.getCause() == null ? cause : cause.getCause();
         return withHeaders(

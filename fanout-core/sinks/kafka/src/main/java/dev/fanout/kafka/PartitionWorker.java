@@ -16,6 +16,7 @@ import dev.fanout.internal.bridge.DeliveryScope;
 import dev.fanout.internal.bridge.HandlerCall;
 import dev.fanout.internal.bridge.ReadTrackingList;
 import dev.fanout.internal.failure.FailurePolicy;
+import dev.fanout.internal.runtime.SanitizingLogger;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -32,8 +33,6 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Applies the records of one partition in order, on its own thread. A record leaves the buffer, and {@link #finished()}
@@ -44,7 +43,7 @@ import org.slf4j.LoggerFactory;
  */
 final class PartitionWorker {
 
-    private static final Logger LOG = LoggerFactory.getLogger(KafkaProjectionRunner.class);
+    private static final SanitizingLogger LOG = SanitizingLogger.of(KafkaProjectionRunner.class);
     private static final Duration INTERRUPT_GRACE = Duration.ofSeconds(1);
     private static final int FIRST_BATCH = 16;
 

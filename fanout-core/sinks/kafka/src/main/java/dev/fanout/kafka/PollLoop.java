@@ -3,6 +3,7 @@ package dev.fanout.kafka;
 
 import dev.fanout.FanoutException;
 import dev.fanout.internal.bridge.FanoutThread;
+import dev.fanout.internal.runtime.SanitizingLogger;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -26,8 +27,6 @@ import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.RebalanceInProgressException;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * The only thread that uses the Kafka consumer. It passes records to one {@link PartitionWorker} per partition, pauses a
@@ -41,7 +40,7 @@ import org.slf4j.LoggerFactory;
  */
 final class PollLoop implements ConsumerRebalanceListener {
 
-    private static final Logger LOG = LoggerFactory.getLogger(KafkaProjectionRunner.class);
+    private static final SanitizingLogger LOG = SanitizingLogger.of(KafkaProjectionRunner.class);
 
     private static final Duration POLL = Duration.ofMillis(100);
     /** Used while a working partition is paused, to resume it before its buffer is empty. */

@@ -3,6 +3,7 @@ package dev.fanout.kafka;
 
 import static dev.fanout.kafka.TestRecords.event;
 import static dev.fanout.kafka.TestRecords.label;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -14,7 +15,9 @@ import dev.fanout.OutageException;
 import dev.fanout.Outcome;
 import dev.fanout.Projection;
 import dev.fanout.Settings;
+import java.io.ByteArrayOutputStream;
 import java.io.EOFException;
+import java.io.PrintStream;
 import java.net.ConnectException;
 import java.nio.charset.StandardCharsets;
 import java.sql.SQLException;
@@ -34,6 +37,7 @@ import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.MockProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.header.Headers;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -146,6 +150,41 @@ class PartitionWorkerTest {
         until(() -> offset() == 3 && worker.problem() == null);
         assertThat(applied).containsExactly("a1", "b1", "c1");
         assertThat(deadLetters.history()).isEmpty();
+    }
+
+    @Test
+    void the_log_the_problem_and_the_dead_letter_have_no_values_of_an_sql_error() {
+        SQLException failure = new SQLException(
+                "ERROR: null value in column \"city\" violates not-null constraint\n  Detail: Failing row contains (Elm Street).",
+                "23502");
+        PrintStream before = System.err;
+        ByteArrayOutputStream log = new ByteArrayOutputStream();
+        System.setErr(new PrintStream(log, true, UTF_8));
+        String problem;
+        try {
+            start(event -> label(event).equals("a1") ? Outcome.failed(failure) : apply(event));
+            add(event("a", 1));
+            until(() -> worker.problem() != null);
+            problem = worker.problem();
+            add(event("b", 1));
+            until(() -> offset() == 2);
+        } finally {
+            System.setErr(before);
+        }
+
+        Headers headers = deadLetters.history().get(0).headers();
+        assertThat(List.of(
+                        log.toString(UTF_8),
+                        problem,
+                        new String(
+                                headers.lastHeader("kafka_dlt-exception-message")
+                                        .value(),
+                                UTF_8),
+                        new String(
+                                headers.lastHeader("kafka_dlt-exception-stacktrace")
+                                        .value(),
+                                UTF_8)))
+                .allSatisfy(text -> assertThat(text).contains("column \"city\"").doesNotContain("Elm Street"));
     }
 
     /** The shape of an HTTP client's exception. */

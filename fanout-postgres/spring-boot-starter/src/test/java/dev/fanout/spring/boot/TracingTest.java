@@ -58,6 +58,7 @@ import org.springframework.boot.test.context.FilteredClassLoader;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Bean;
+import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.util.ClassUtils;
 
 /** Traces through Boot's own observation handlers and the OpenTelemetry SDK. */
@@ -138,6 +139,26 @@ class TracingTest {
                     assertThat(attempts.get(0).getStatus().getStatusCode()).isEqualTo(StatusCode.ERROR);
                     assertThat(attribute(attempts.get(0), "error.type")).isEqualTo("java.lang.IllegalStateException");
                     assertThat(attempts.get(1).getStatus().getStatusCode()).isNotEqualTo(StatusCode.ERROR);
+                });
+    }
+
+    @Test
+    void aSpanRecordsAnSqlErrorWithoutItsValues(TestDatabase database) {
+        AtomicBoolean first = new AtomicBoolean(true);
+        traced(withChild(event -> {
+                    if (first.getAndSet(false)) {
+                        new JdbcTemplate(database.dataSource()).queryForList("select ?::int", "Elm Street");
+                    }
+                    return Outcome.applied();
+                }))
+                .run(context -> {
+                    append(context, order("1"));
+
+                    SpanData failed = awaitSpans(2, "process orders").get(0);
+                    assertThat(failed.getStatus() + " " + failed.getEvents() + failed.getAttributes())
+                            .contains("SQLSTATE 22P02")
+                            .doesNotContain("Elm Street");
+                    assertThat(attribute(failed, "error.type")).endsWith("DataIntegrityViolationException");
                 });
     }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.postgres.internal.cursor;
 
+import dev.fanout.Fanout;
 import dev.fanout.FanoutException;
 import dev.fanout.postgres.DeliveryInterceptor;
 import dev.fanout.postgres.internal.jdbc.SqlFailures;
@@ -128,7 +129,9 @@ final class InterceptorManagedTransaction {
             problem = problem == null ? e : problem;
         }
         if (problem != null) {
-            LOG.warn("a callback failed after a projection's transaction was committed; it is not retried", problem);
+            LOG.warn(
+                    "a callback failed after a projection's transaction was committed; it is not retried: {}",
+                    FanoutException.oneLine(Fanout.describeFailure(problem)));
         }
     }
 

@@ -5,6 +5,7 @@ import dev.fanout.ClosedException;
 import dev.fanout.FanoutException;
 import dev.fanout.OutageException;
 import dev.fanout.StoreUnavailableException;
+import dev.fanout.internal.bridge.SqlErrorRedactor;
 import dev.fanout.internal.bridge.SqlState;
 import dev.fanout.internal.store.StoredCauses;
 import java.sql.SQLException;
@@ -72,7 +73,7 @@ public final class Failures {
     /** Describes the failure of one document, whose message may quote a value whatever its SQLSTATE. */
     public static String describeDocument(Throwable failure) {
         String line = describe(failure);
-        return mayDependOnValue(failure) ? line.replaceAll("\".*\"|\".*(?= \\(SQLSTATE)", "\"...\"") : line;
+        return mayDependOnValue(failure) ? line.replaceAll("[\"«»].*[\"«»]|[\"«»].*(?= \\(SQLSTATE)", "\"...\"") : line;
     }
 
     public static String describeTimeout(Throwable failure) {
@@ -90,9 +91,12 @@ public final class Failures {
     /** Returns one line. Quoted text is removed unless it is a name, because PostgreSQL quotes the value that it rejects. */
     public static String describe(Throwable failure) {
         SQLException sql = find(failure, SQLException.class);
-        Throwable shown = sql == null ? failure : sql;
-        String line = message(shown).lines().findFirst().orElse("");
-        if (!isGeneral(failure) && (sql != null || !(failure instanceof FanoutException))) {
+        // A syntax error keeps its quoted token, which is usually from the definition's query.
+        String text = sql == null
+                ? message(failure)
+                : hasState(sql, "42601", "42602") ? message(sql) : SqlErrorRedactor.message(sql);
+        String line = text.lines().findFirst().orElse("");
+        if (sql == null && !isGeneral(failure) && !(failure instanceof FanoutException)) {
             line = line.replaceAll("\".*\"|\".*", "\"...\"");
         }
         line = FanoutException.oneLine(line.substring(0, Math.min(line.length(), MAX_LENGTH)));

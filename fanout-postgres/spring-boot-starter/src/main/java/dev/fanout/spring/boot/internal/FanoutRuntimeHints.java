@@ -28,6 +28,9 @@ public final class FanoutRuntimeHints implements RuntimeHintsRegistrar {
             "com.zaxxer.hikari.util.Credentials",
             "dev.fanout.kafka.KafkaSink",
             "dev.fanout.kafka.KafkaSink$Builder",
+            "java.sql.SQLException",
+            "org.postgresql.util.PSQLException",
+            "org.postgresql.util.ServerErrorMessage",
             "org.springframework.kafka.core.ProducerFactory",
             "org.springframework.jdbc.datasource.TransactionAwareDataSourceProxy",
             "org.springframework.transaction.support.TransactionSynchronizationManager");

@@ -2,13 +2,12 @@
 package dev.fanout.spring.boot.internal;
 
 import dev.fanout.FanoutListener;
+import dev.fanout.internal.runtime.SanitizingLogger;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.SmartInitializingSingleton;
 
@@ -18,7 +17,7 @@ import org.springframework.beans.factory.SmartInitializingSingleton;
  */
 public final class ListenerBeans implements SmartInitializingSingleton {
 
-    private static final Logger LOG = LoggerFactory.getLogger(ListenerBeans.class);
+    private static final SanitizingLogger LOG = SanitizingLogger.of(ListenerBeans.class);
 
     private final ObjectProvider<FanoutListener> provider;
     private volatile List<FanoutListener> listeners = List.of();

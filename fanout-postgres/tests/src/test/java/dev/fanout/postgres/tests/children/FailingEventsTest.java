@@ -166,7 +166,7 @@ class FailingEventsTest {
                                     .failure()
                                     .map(Status.Failure::cause)
                                     .orElse(""))
-                            .contains("no room for parked events"));
+                            .contains("function refuse() line 1 at RAISE"));
             await().atMost(Engines.PATIENCE).until(() -> yard.status().lag().state() == Status.State.STUCK);
             assertThat(yard.parked()).isEmpty();
             assertThat(yard.fanout.status().isDrained()).isFalse();

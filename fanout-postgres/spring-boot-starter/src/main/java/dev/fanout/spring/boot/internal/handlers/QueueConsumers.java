@@ -12,6 +12,7 @@ import dev.fanout.StoreUnavailableException;
 import dev.fanout.UnknownChildException;
 import dev.fanout.internal.bridge.EngineAccess;
 import dev.fanout.internal.bridge.FanoutThread;
+import dev.fanout.internal.runtime.SanitizingLogger;
 import dev.fanout.spring.boot.internal.FanoutLifecycle;
 import dev.fanout.spring.boot.internal.FanoutProperties;
 import java.time.Duration;
@@ -22,8 +23,6 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.DisposableBean;
 import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.context.SmartLifecycle;
@@ -31,7 +30,7 @@ import org.springframework.context.SmartLifecycle;
 /** Registers the instances of the annotated queue consumers, and runs the consumers while the application context is running. */
 public final class QueueConsumers implements SmartInitializingSingleton, SmartLifecycle, DisposableBean {
 
-    private static final Logger LOG = LoggerFactory.getLogger(QueueConsumers.class);
+    private static final SanitizingLogger LOG = SanitizingLogger.of(QueueConsumers.class);
 
     private final Fanout<?> fanout;
     private final List<ConsumerDefinition> definitions;

@@ -8,6 +8,7 @@ import dev.fanout.Fanout;
 import dev.fanout.Filter;
 import dev.fanout.Subscriber;
 import dev.fanout.Subscription;
+import dev.fanout.internal.runtime.SanitizingLogger;
 import dev.fanout.spring.boot.FanoutSubscriber;
 import java.lang.reflect.Method;
 import java.lang.reflect.Type;
@@ -20,14 +21,12 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import org.springframework.core.annotation.AnnotatedElementUtils;
 
 /** A checked {@link FanoutSubscriber} method with its gap method. */
 final class SubscriberMethod implements Subscriber {
 
-    private static final Logger LOG = LoggerFactory.getLogger(SubscriberMethod.class);
+    private static final SanitizingLogger LOG = SanitizingLogger.of(SubscriberMethod.class);
 
     /** Is no valid token, so the engine begins with a gap, and repeats it until the gap method succeeds. */
     private static final String NO_POSITION = "0";

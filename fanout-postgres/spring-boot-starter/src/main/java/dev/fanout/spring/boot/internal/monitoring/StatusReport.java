@@ -75,7 +75,7 @@ final class StatusReport {
         report.put("repaired", audit.repaired());
         report.put("passAgeSeconds", audit.age().toMillis() / 1000.0);
         audit.lastPass().ifPresent(pass -> report.put("lastPass", pass(pass)));
-        audit.error().ifPresent(error -> report.put("error", firstLine(error)));
+        audit.error().ifPresent(error -> report.put("error", error));
         return report;
     }
 
@@ -99,7 +99,7 @@ final class StatusReport {
         report.put("subject", problem.subject());
         report.put("severity", problem.severity().name());
         report.put("summary", problem.summary());
-        report.put("cause", problem.kind().startsWith("audit_") ? firstLine(problem.cause()) : problem.cause());
+        report.put("cause", problem.cause());
         report.put("remedy", problem.remedy());
         return report;
     }
@@ -158,12 +158,7 @@ final class StatusReport {
     private static Map<String, Object> failure(Status.Failure failure) {
         Map<String, Object> report = new LinkedHashMap<>();
         report.put("at", failure.at().toString());
-        report.put("cause", firstLine(failure.cause()));
+        report.put("cause", failure.cause().lines().findFirst().orElse(""));
         return report;
-    }
-
-    /** PostgreSQL quotes the failing row, and so payload values, in the following lines. */
-    private static String firstLine(String cause) {
-        return cause.lines().findFirst().orElse("");
     }
 }
