@@ -8,6 +8,8 @@ import java.sql.Timestamp;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneOffset;
+import java.time.ZonedDateTime;
+import java.util.Optional;
 import org.springframework.beans.factory.annotation.Value;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.boot.context.event.ApplicationReadyEvent;
@@ -27,7 +29,7 @@ class Nightly {
 
     private final JdbcTemplate jdbc;
     private final EventAppender events;
-    private final CronExpression cron;
+    private final Optional<CronExpression> cron;
     private final Duration margin;
 
     Nightly(
@@ -37,17 +39,22 @@ class Nightly {
             @Value("${report.margin:1m}") Duration margin) {
         this.jdbc = jdbc;
         this.events = events;
-        this.cron = CronExpression.parse(cron);
+        this.cron = cron.equals("-") ? Optional.empty() : Optional.of(CronExpression.parse(cron));
         this.margin = margin;
     }
 
     @EventListener(ApplicationReadyEvent.class)
     public void scheduleNext() {
         Instant soon = Instant.now().plus(margin);
+        Optional<ZonedDateTime> next = cron.map(expression -> expression.next(soon.atZone(ZoneOffset.UTC)));
+        if (next.isEmpty()) { // "-", or an expression that never matches
+            events.cancel("report");
+            return;
+        }
         // Replacing a timer that is overdue or about to fire would lose its run.
         String due = "select 1 from fanout.timers where key = 'report' and due_at <= ?";
         if (jdbc.queryForList(due, Timestamp.from(soon)).isEmpty()) {
-            Instant at = cron.next(soon.atZone(ZoneOffset.UTC)).toInstant();
+            Instant at = next.get().toInstant();
             events.schedule("report", at, new ReportDue(at));
         }
     }

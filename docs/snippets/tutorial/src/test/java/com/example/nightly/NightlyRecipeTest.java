@@ -3,6 +3,7 @@ package com.example.nightly;
 
 import static com.example.support.Applications.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.example.support.Applications;
@@ -23,6 +24,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.scheduling.support.CronExpression;
 
@@ -114,6 +117,32 @@ class NightlyRecipeTest {
         assertThat(runs()).isEmpty();
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"-", "0 0 0 30 2 *"})
+    void an_expression_without_a_next_time_cancels_the_timer(String never) {
+        String later = "--report.cron=0 0 "
+                + LocalTime.now(ZoneOffset.UTC).plusHours(6).getHour() + " * * *";
+        start("--report.cron=" + never);
+        assertThat(timers()).isZero();
+        start(later);
+        assertThat(timers()).isOne();
+        stopAll();
+
+        start("--report.cron=" + never);
+        assertThat(timers()).isZero();
+
+        // A run on request still works, and starts no schedule.
+        Applications.publish(replicas.getLast(), new Nightly.ReportDue(Instant.now()));
+        Drained.await(replicas.getLast().getBean(Fanout.class), PATIENCE);
+        assertThat(runs()).hasSize(1);
+        assertThat(timers()).isZero();
+    }
+
+    @Test
+    void a_malformed_expression_still_fails_the_start() {
+        assertThatThrownBy(() -> start("--report.cron=nightly")).hasStackTraceContaining("must consist of 6 fields");
+    }
+
     @Test
     void daylight_saving_skips_the_pages_time_in_spring_and_repeats_it_in_autumn() {
         CronExpression cron = CronExpression.parse(Applications.properties(PAGE)[0].replace("report.cron=", ""));
@@ -150,6 +179,10 @@ class NightlyRecipeTest {
         return database.column("select extract(epoch from due_at)::bigint from report order by ctid").stream()
                 .map(Long::valueOf)
                 .toList();
+    }
+
+    private long timers() {
+        return database.number("select count(*) from fanout.timers");
     }
 
     private long timer() {
