@@ -1,8 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package com.example.brokers;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import com.example.support.InstalledServer;
+import dev.fanout.EntityRef;
 import dev.fanout.Event;
+import dev.fanout.testkit.Events;
+import dev.fanout.testkit.TestDatabase;
 import jakarta.jms.JMSConsumer;
 import jakarta.jms.JMSContext;
 import jakarta.jms.JMSException;
@@ -10,6 +15,7 @@ import jakarta.jms.Message;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.apache.activemq.artemis.api.core.QueueConfiguration;
 import org.apache.activemq.artemis.api.core.RoutingType;
 import org.apache.activemq.artemis.core.config.Configuration;
@@ -19,6 +25,7 @@ import org.apache.activemq.artemis.core.server.embedded.EmbeddedActiveMQ;
 import org.apache.activemq.artemis.jms.client.ActiveMQConnectionFactory;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.context.ApplicationContext;
@@ -51,6 +58,20 @@ class JmsRecipeTest extends BrokerRecipe {
     void stopBroker() throws Exception {
         factory.close();
         broker.stop();
+    }
+
+    @Test
+    void more_orders_than_groups_share_the_groups(TestDatabase database) throws JMSException {
+        try (var application = start(database)) {
+            IntStream.range(0, 1100)
+                    .parallel()
+                    .mapToObj(order -> Events.of(EntityRef.of("order", "order-" + order), 1, "order.placed", 0))
+                    .forEach(event -> send(application, event));
+
+            List<Received> messages = receive();
+            assertThat(messages).hasSize(1100);
+            assertThat(messages.stream().map(Received::group).distinct()).hasSizeBetween(256, 1024);
+        }
     }
 
     /** Declares the factory as Boot's Artemis starter does, which would start a broker in this module's other tests. */
@@ -86,8 +107,12 @@ class JmsRecipeTest extends BrokerRecipe {
                 messages.add(new Received(
                         message.getStringProperty("eventId"),
                         message.getJMSType(),
-                        message.getStringProperty("entityId"),
+                        new EntityRef(
+                                message.getStringProperty("tenant"),
+                                message.getStringProperty("entityType"),
+                                message.getStringProperty("entityId")),
                         message.getBooleanProperty("deleted"),
+                        message.getStringProperty("headers"),
                         message.getStringProperty("JMSXGroupID"),
                         message.getBody(String.class)));
             }

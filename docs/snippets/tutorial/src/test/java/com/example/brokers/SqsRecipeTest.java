@@ -6,6 +6,7 @@ import static software.amazon.awssdk.services.sqs.model.MessageSystemAttributeNa
 
 import com.example.support.InstalledServer;
 import dev.fanout.AsyncSink;
+import dev.fanout.EntityRef;
 import dev.fanout.Event;
 import java.io.IOException;
 import java.net.URI;
@@ -108,8 +109,12 @@ class SqsRecipeTest extends BrokerRecipe {
                 messages.add(new Received(
                         attribute(message, "eventId"),
                         attribute(message, "type"),
-                        attribute(message, "entityId"),
+                        new EntityRef(
+                                attribute(message, "tenant"),
+                                attribute(message, "entityType"),
+                                attribute(message, "entityId")),
                         Boolean.parseBoolean(attribute(message, "deleted")),
+                        attribute(message, "headers"),
                         group,
                         message.body()));
                 sqs.deleteMessage(request -> request.queueUrl(queueUrl).receiptHandle(message.receiptHandle()))
