@@ -3,7 +3,6 @@ package com.example.reactive;
 
 import dev.fanout.spring.boot.FanoutEvent;
 import org.springframework.r2dbc.core.DatabaseClient;
-import org.springframework.transaction.annotation.Transactional;
 import org.springframework.web.bind.annotation.PostMapping;
 import org.springframework.web.bind.annotation.RequestBody;
 import org.springframework.web.bind.annotation.RestController;
@@ -25,17 +24,16 @@ class Orders {
     }
 
     @PostMapping("/orders")
-    @Transactional
     public Mono<Void> place(@RequestBody Placed order) {
-        Mono<Void> insert = db.sql("insert into orders values (:id, :cents)")
+        String sql = """
+                with placed as (insert into orders values (:id, :cents) returning id)
+                select fanout.emit('order', id, 'order.placed', cast(:json as jsonb)) from placed
+                """;
+        return db.sql(sql)
                 .bind("id", order.id())
                 .bind("cents", order.cents())
-                .then();
-        Mono<Void> publish = db.sql("select fanout.emit('order', :id, 'order.placed', cast(:json as jsonb))")
-                .bind("id", order.id())
                 .bind("json", json.writeValueAsString(order))
                 .then();
-        return insert.then(publish);
     }
 }
 // end

@@ -18,8 +18,13 @@ import dev.fanout.spring.boot.OnEvent;
 import dev.fanout.testkit.Drained;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
+import io.r2dbc.pool.ConnectionPool;
 import io.r2dbc.spi.ConnectionFactory;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.Socket;
+import java.net.SocketTimeoutException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -27,6 +32,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.regex.Pattern;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.BeforeEach;
@@ -53,6 +59,7 @@ import org.springframework.transaction.reactive.TransactionalOperator;
 import org.springframework.web.reactive.function.client.WebClient;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
+import reactor.core.scheduler.Schedulers;
 
 /** Runs the recipe for WebFlux and R2DBC, with the tables and properties of its page. */
 @FanoutTest
@@ -85,8 +92,7 @@ class WebFluxRecipeTest {
                     .then(Mono.error(new IllegalStateException("after the emit")));
             assertThatThrownBy(() -> inTransaction(application, failing)).hasMessage("after the emit");
 
-            WebClient http = WebClient.create(
-                    "http://127.0.0.1:" + application.getEnvironment().getProperty("local.server.port"));
+            WebClient http = WebClient.create("http://127.0.0.1:" + port(application));
             Flux.range(1, 100)
                     .flatMap(
                             i -> http.post()
@@ -102,6 +108,74 @@ class WebFluxRecipeTest {
             assertThat(database.column("select order_id || ' ' || cents from invoice"))
                     .hasSize(100)
                     .containsExactlyInAnyOrderElementsOf(database.column("select id || ' ' || cents from orders"));
+        }
+    }
+
+    @Test
+    void clients_that_hang_up_never_separate_an_order_from_its_event() throws IOException {
+        List<String> confirmed;
+        try (var application = start(Databases.class, Orders.class, Invoices.class)) {
+            int port = port(application);
+            // A client waits longer after a hang-up, and less after a response. Half of them thus hang up, at any load.
+            AtomicInteger millis = new AtomicInteger(20);
+            confirmed = Flux.range(0, 1000)
+                    .flatMap(
+                            i -> Mono.fromCallable(() -> {
+                                        boolean answered = postOrHangUp(port, "o" + i, 1 + millis.get() * (i % 10) / 5);
+                                        millis.updateAndGet(wait -> answered ? wait * 9 / 10 : wait * 11 / 10 + 1);
+                                        return answered ? "o" + i : null;
+                                    })
+                                    .subscribeOn(Schedulers.boundedElastic()),
+                            16)
+                    .collectList()
+                    .block(PATIENCE.multipliedBy(3));
+        }
+
+        assertThat(confirmed).hasSizeBetween(100, 900);
+        assertThat(database.column("select id from orders")).containsAll(confirmed);
+        assertEachOrderHasItsEvent();
+    }
+
+    /** A hang-up reaches the controller as a cancellation. Without HTTP, it hits the short critical moment more often. */
+    @Test
+    void cancelled_calls_never_separate_an_order_from_its_event() throws IOException {
+        try (var application = start(Databases.class, Orders.class, Invoices.class)) {
+            Orders orders = application.getBean(Orders.class);
+            AtomicInteger micros = new AtomicInteger(5000);
+            Flux.range(0, 4000)
+                    .flatMap(
+                            i -> orders.place(new Orders.Placed("o" + i, i))
+                                    .thenReturn(true)
+                                    .timeout(Duration.ofNanos(200L * micros.get() * (1 + i % 10)), Mono.just(false))
+                                    .doOnNext(done ->
+                                            micros.updateAndGet(wait -> done ? wait * 95 / 100 : wait * 102 / 100 + 1)),
+                            16)
+                    .blockLast(PATIENCE);
+        }
+
+        assertThat(database.number("select count(*) from orders")).isPositive();
+        assertEachOrderHasItsEvent();
+    }
+
+    private void assertEachOrderHasItsEvent() {
+        assertThat(database.column("""
+                select coalesce('no event: ' || o.id, 'no order: ' || e.id)
+                from orders o full join (select payload ->> 'id' as id from fanout.event) e on e.id = o.id
+                where o.id is null or e.id is null
+                """)).isEmpty();
+    }
+
+    @Test
+    void more_requests_than_the_server_has_connections_share_the_pool() throws IOException {
+        try (var application = start(Databases.class, Orders.class, Invoices.class)) {
+            int requests = (int) database.number("select current_setting('max_connections')::int") + 50;
+            Orders orders = application.getBean(Orders.class);
+            Flux.range(0, requests)
+                    .flatMap(i -> orders.place(new Orders.Placed("o" + i, i)), requests)
+                    .blockLast(PATIENCE);
+
+            assertThat(application.getBean(ConnectionFactory.class)).isInstanceOf(ConnectionPool.class);
+            assertThat(database.number("select count(*) from fanout.event")).isEqualTo(requests);
         }
     }
 
@@ -289,6 +363,28 @@ class WebFluxRecipeTest {
     void an_append_only_process_starts_with_the_reactive_manager() throws IOException {
         try (var application = builder(Databases.class, Unqualified.class).run("--fanout.append-only=true")) {
             assertThat(application.getBeanNamesForType(Fanout.class)).hasSize(1);
+        }
+    }
+
+    private static int port(ConfigurableApplicationContext application) {
+        return application.getEnvironment().getRequiredProperty("local.server.port", Integer.class);
+    }
+
+    /** Returns false if the server has not answered in time. */
+    private static boolean postOrHangUp(int port, String id, int millis) throws IOException {
+        String body = "{\"id\": \"" + id + "\", \"cents\": 1}";
+        String request =
+                "POST /orders HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\nContent-Length: "
+                        + body.length() + "\r\n\r\n" + body;
+        try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
+            socket.setSoTimeout(millis);
+            socket.getOutputStream().write(request.getBytes(StandardCharsets.US_ASCII));
+            assertThat(socket.getInputStream().readNBytes(12))
+                    .asString(StandardCharsets.US_ASCII)
+                    .isEqualTo("HTTP/1.1 200");
+            return true;
+        } catch (SocketTimeoutException e) {
+            return false;
         }
     }
 
