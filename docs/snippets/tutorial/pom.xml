@@ -80,6 +80,12 @@
         </exclusion>
       </exclusions>
     </dependency>
+    <!-- The webhook recipe's client. Unlike the JDK's, it takes a resolver, which checks each address. -->
+    <dependency>
+      <groupId>org.apache.httpcomponents.client5</groupId>
+      <artifactId>httpclient5</artifactId>
+      <scope>test</scope>
+    </dependency>
     <!-- Verifies the webhook recipe's signatures. -->
     <dependency>
       <groupId>com.standardwebhooks</groupId>

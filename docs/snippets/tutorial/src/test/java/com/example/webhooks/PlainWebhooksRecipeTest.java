@@ -15,7 +15,6 @@ import dev.fanout.Queue;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
-import java.io.IOException;
 import java.sql.Connection;
 import java.time.Duration;
 import java.util.List;
@@ -33,16 +32,15 @@ class PlainWebhooksRecipeTest {
     @Test
     void each_endpoint_affects_only_itself(TestDatabase database) throws Exception {
         try (Receiver endpoints = new Receiver();
+                WebhookClient client = Loopback.client();
                 HikariDataSource dataSource = database.pool(6)) {
             // snippet: webhook-queue
             var store = PostgresStore.of(dataSource);
             Fanout<Connection> fanout = Fanout.builder(store).stream("orders", s -> s.entities("order"))
-                    .child(
-                            "webhooks",
-                            c -> c.of("orders").queue().backOffByInstance().retryOn(IOException.class))
+                    .child("webhooks", c -> c.of("orders").queue().backOffByInstance())
                     .build();
             fanout.start();
-            var consumer = ConsumerSpec.of(new Webhooks(endpoints)).concurrency(16);
+            var consumer = ConsumerSpec.of(new Webhooks(endpoints, client)).concurrency(16);
             fanout.queue("webhooks").consume(consumer);
             // end
             try (fanout) {
@@ -54,7 +52,8 @@ class PlainWebhooksRecipeTest {
                 endpoints.answer("acme", 503);
                 endpoints.answer("busy", 429);
                 endpoints.answer("gone", 410);
-                for (String tenant : List.of("acme", "acme", "busy", "gone", "healthy")) {
+                webhooks.register(InstanceSpec.of("erp"));
+                for (String tenant : List.of("acme", "acme", "busy", "gone", "default", "healthy")) {
                     Append placed =
                             Append.to(new EntityRef(tenant, "order", "1")).event("order.changed", tenant.length());
                     fanout.inTransaction(tx -> fanout.append(tx, placed));
@@ -62,9 +61,9 @@ class PlainWebhooksRecipeTest {
                 await().atMost(PATIENCE)
                         .until(() -> endpoints.accepted("healthy").size() == 1
                                 && webhooks.failing(10).size() == 2
+                                && endpoints.removed.contains("gone")
                                 && webhooks.allDead(10).size() == 1);
                 endpoints.answer("busy", 204);
-                endpoints.answer("gone", 204);
 
                 // snippet: webhook-support
                 // "Why do we get nothing?"
@@ -89,12 +88,17 @@ class PlainWebhooksRecipeTest {
                 assertThat(ofAllTenants)
                         .extracting(Queue.InstanceStatus::tenant)
                         .containsExactly("acme", "busy");
-                assertThat(dead).extracting(Queue.Dead::cause).containsExactly("status 410");
+                assertThat(dead)
+                        .extracting(Queue.Dead::cause)
+                        .singleElement()
+                        .asString()
+                        .contains("no tenant");
+                assertThat(endpoints.removed).containsExactly("gone");
                 await().atMost(Duration.ofSeconds(30))
-                        .untilAsserted(() -> assertThat(List.of("healthy", "acme", "busy", "gone"))
+                        .untilAsserted(() -> assertThat(List.of("healthy", "acme", "busy", "default"))
                                 .flatMap(endpoints::accepted)
-                                .map(call -> call.tenant() + " " + call.body())
-                                .containsExactly("healthy 7", "acme 4", "acme 4", "busy 4", "gone 4"));
+                                .map(Receiver.Call::tenant)
+                                .containsExactly("healthy", "acme", "acme", "busy"));
             }
         }
     }

@@ -4,20 +4,32 @@ package com.example.webhooks;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.sun.net.httpserver.Headers;
-import com.sun.net.httpserver.HttpExchange;
-import com.sun.net.httpserver.HttpServer;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
 import java.net.URI;
 import java.security.SecureRandom;
+import java.time.Duration;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import org.apache.hc.core5.http.ClassicHttpRequest;
+import org.apache.hc.core5.http.ClassicHttpResponse;
+import org.apache.hc.core5.http.HttpException;
+import org.apache.hc.core5.http.config.Http1Config;
+import org.apache.hc.core5.http.impl.io.DefaultBHttpServerConnection;
+import org.apache.hc.core5.http.io.entity.EntityUtils;
+import org.apache.hc.core5.http.message.BasicClassicHttpResponse;
 
-/** The customers' endpoints, on one loopback server. Each answers 204 unless the test has set another answer. */
+/**
+ * The customers' endpoints, on one loopback server with TLS. Each answers 204 unless the test has set another answer.
+ * The JDK's HTTPS server would look up each client's name.
+ */
 final class Receiver implements Webhooks.Endpoints, AutoCloseable {
 
     record Call(String tenant, Headers headers, String body, int status) {}
@@ -33,25 +45,40 @@ final class Receiver implements Webhooks.Endpoints, AutoCloseable {
     /** The header {@code Authorization} that a tenant's endpoint requires. Without it, the answer is 401. */
     final Map<String, String> logins = new ConcurrentHashMap<>();
 
+    /** How long a tenant's endpoint works before it answers. */
+    final Map<String, Duration> delays = new ConcurrentHashMap<>();
+
+    /** The tenants whose endpoint the sender has asked to remove. */
+    final Set<String> removed = ConcurrentHashMap.newKeySet();
+
+    /** Every connection that the server has accepted. */
+    final List<Socket> connections = new CopyOnWriteArrayList<>();
+
     private final SecureRandom random = new SecureRandom();
     private final Map<String, Answer> answers = new ConcurrentHashMap<>();
     private final List<Call> calls = new CopyOnWriteArrayList<>();
-    private final HttpServer server;
+    private final ExecutorService threads = Executors.newCachedThreadPool();
+    private final ServerSocket server = Loopback.listen();
 
     Receiver() throws IOException {
-        server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
-        server.createContext("/", this::receive);
-        server.start();
+        threads.execute(this::accept);
     }
 
     @Override
-    public URI url(String tenant, String instance) {
-        return elsewhere.getOrDefault(
-                tenant, URI.create("http://127.0.0.1:" + server.getAddress().getPort() + "/" + tenant));
+    public Webhooks.Endpoint find(String tenant, String instance) {
+        return new Webhooks.Endpoint(elsewhere.getOrDefault(tenant, url(tenant)), secret(tenant));
     }
 
     @Override
-    public String secret(String tenant, String instance) {
+    public void remove(String tenant, String instance) {
+        removed.add(tenant);
+    }
+
+    URI url(String tenant) {
+        return Loopback.url(server.getLocalPort(), tenant);
+    }
+
+    String secret(String tenant) {
         return secrets.computeIfAbsent(tenant, unused -> {
             byte[] key = new byte[32];
             random.nextBytes(key);
@@ -76,26 +103,63 @@ final class Receiver implements Webhooks.Endpoints, AutoCloseable {
         return calls(tenant).stream().filter(call -> call.status() == 204).toList();
     }
 
-    private void receive(HttpExchange exchange) throws IOException {
-        try (exchange) {
-            String tenant = exchange.getRequestURI().getPath().substring(1);
-            Answer answer = answers.getOrDefault(tenant, new Answer(204, ""));
-            String login = logins.get(tenant);
-            if (login != null && !login.equals(exchange.getRequestHeaders().getFirst("Authorization"))) {
-                answer = new Answer(401, "");
-                exchange.getResponseHeaders().set("WWW-Authenticate", "Basic realm=\"webhooks\"");
+    private void accept() {
+        try {
+            while (!server.isClosed()) {
+                Socket socket = server.accept();
+                connections.add(socket);
+                threads.execute(() -> serve(socket));
             }
-            String body = new String(exchange.getRequestBody().readAllBytes(), UTF_8);
-            calls.add(new Call(tenant, exchange.getRequestHeaders(), body, answer.status()));
-            if (!answer.retryAfter().isEmpty()) {
-                exchange.getResponseHeaders().set("Retry-After", answer.retryAfter());
-            }
-            exchange.sendResponseHeaders(answer.status(), -1);
+        } catch (IOException closed) {
+            // The test has closed the server.
         }
     }
 
+    private void serve(Socket socket) {
+        try (socket;
+                var connection = new DefaultBHttpServerConnection("https", Http1Config.DEFAULT)) {
+            connection.bind(socket);
+            for (var request = connection.receiveRequestHeader();
+                    request != null;
+                    request = connection.receiveRequestHeader()) {
+                connection.receiveRequestEntity(request);
+                connection.sendResponseHeader(receive(request));
+                connection.flush();
+            }
+        } catch (IOException | HttpException | InterruptedException ended) {
+            // The client or the test has closed the connection.
+        }
+    }
+
+    private ClassicHttpResponse receive(ClassicHttpRequest request) throws IOException, InterruptedException {
+        String tenant = request.getPath().substring(1);
+        Headers headers = new Headers();
+        request.headerIterator().forEachRemaining(header -> headers.add(header.getName(), header.getValue()));
+        Answer answer = answers.getOrDefault(tenant, new Answer(204, ""));
+        String login = logins.get(tenant);
+        if (login != null && !login.equals(headers.getFirst("Authorization"))) {
+            answer = new Answer(401, "");
+        }
+        String body = new String(EntityUtils.toByteArray(request.getEntity()), UTF_8);
+        calls.add(new Call(tenant, headers, body, answer.status()));
+        Thread.sleep(delays.getOrDefault(tenant, Duration.ZERO).toMillis()); // simulated work
+
+        ClassicHttpResponse response = new BasicClassicHttpResponse(answer.status());
+        response.setHeader("Content-Length", "0");
+        response.setHeader("Location", url("redirected"));
+        response.setHeader("Set-Cookie", "session=" + tenant);
+        if (!answer.retryAfter().isEmpty()) {
+            response.setHeader("Retry-After", answer.retryAfter());
+        }
+        return response;
+    }
+
     @Override
-    public void close() {
-        server.stop(0);
+    public void close() throws IOException {
+        server.close();
+        for (Socket socket : connections) {
+            socket.close();
+        }
+        threads.shutdownNow();
     }
 }

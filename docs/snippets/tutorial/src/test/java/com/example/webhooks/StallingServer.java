@@ -7,7 +7,6 @@ import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.io.Writer;
-import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.URI;
@@ -30,7 +29,7 @@ final class StallingServer implements AutoCloseable {
 
     final AtomicInteger requests = new AtomicInteger();
 
-    private final ServerSocket server = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
+    private final ServerSocket server = Loopback.listen();
     private final List<Socket> sockets = new CopyOnWriteArrayList<>();
     private final ExecutorService threads = Executors.newCachedThreadPool();
     private final String head;
@@ -46,7 +45,7 @@ final class StallingServer implements AutoCloseable {
     }
 
     URI url(String tenant) {
-        return URI.create("http://127.0.0.1:" + server.getLocalPort() + "/" + tenant);
+        return Loopback.url(server.getLocalPort(), tenant);
     }
 
     private void accept() {

@@ -2,17 +2,13 @@
 package com.example.webhooks;
 
 import dev.fanout.ConsumerSpec;
+import dev.fanout.EntityRef;
 import dev.fanout.Event;
 import dev.fanout.Outcome;
 import dev.fanout.Queue;
 import dev.fanout.spring.boot.FanoutConsumer;
 import java.io.IOException;
 import java.net.URI;
-import java.net.URLEncoder;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
-import java.net.http.HttpTimeoutException;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.security.InvalidKeyException;
@@ -21,12 +17,13 @@ import java.time.Instant;
 import java.time.format.DateTimeFormatter;
 import java.time.format.DateTimeParseException;
 import java.util.Base64;
+import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
+import org.apache.hc.core5.http.HttpResponse;
+import tools.jackson.databind.node.JsonNodeFactory;
+import tools.jackson.databind.node.ObjectNode;
 
 // snippet: webhook-sender
 @FanoutConsumer(
@@ -34,62 +31,60 @@ import javax.crypto.spec.SecretKeySpec;
         stream = "orders",
         instance = FanoutConsumer.ALL_INSTANCES,
         concurrency = "16",
-        backOffByInstance = true,
-        retryOn = IOException.class)
-class Webhooks implements ConsumerSpec.Handler {
+        backOffByInstance = true)
+record Webhooks(Endpoints endpoints, WebhookClient client) implements ConsumerSpec.Handler {
+    /** The secret is "whsec_" and the Base64 of 24 to 64 random bytes. */
+    record Endpoint(URI url, String secret) {}
+
     interface Endpoints {
-        URI url(String tenant, String instance);
+        Endpoint find(String tenant, String instance);
 
-        /** Returns the signing secret: "whsec_" and the Base64 of 24 to 64 random bytes. */
-        String secret(String tenant, String instance);
-    }
-
-    private final HttpClient http =
-            HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
-    private final Endpoints endpoints;
-
-    Webhooks(Endpoints endpoints) {
-        this.endpoints = endpoints;
+        /** Called when the endpoint answers 410. */
+        void remove(String tenant, String instance);
     }
 
     @Override
-    public Outcome handle(Queue.Item item) throws IOException, InterruptedException, GeneralSecurityException {
-        HttpResponse<Void> response;
-        try {
-            response = send(request(item));
-        } catch (IOException e) {
-            // The client throws if a 204 announces a body, and only its message says so.
-            if (e.toString().contains("unexpected content length header with 204 response")) {
-                return Outcome.applied();
-            }
-            throw e;
+    public Outcome handle(Queue.Item item) throws IOException, GeneralSecurityException {
+        // Every endpoint of the default tenant would get every customer's orders.
+        if (item.tenant().equals(EntityRef.DEFAULT_TENANT)) {
+            return Outcome.park("the event has no tenant: set tenant in @FanoutEvent");
         }
-        int status = response.statusCode();
-        Optional<Duration> wait = response.headers().firstValue("Retry-After").flatMap(Webhooks::retryAfter);
+        HttpResponse response = send(endpoints.find(item.tenant(), item.instance()), item.event());
+        int status = response.getCode();
+        if (status / 100 == 2) {
+            return Outcome.applied();
+        }
+        if (status == 410) {
+            endpoints.remove(item.tenant(), item.instance());
+            return Outcome.skip("status 410");
+        }
+        Optional<Duration> wait = Optional.ofNullable(response.getFirstHeader("Retry-After"))
+                .flatMap(header -> retryAfter(header.getValue()));
         if (status == 429 || (status == 503 && wait.isPresent())) {
             return Outcome.retry(wait.orElse(Duration.ofMinutes(1)));
         }
-        if (status == 408 || status >= 500) {
-            throw new IOException("status " + status);
-        }
-        return status < 300 ? Outcome.applied() : Outcome.park("status " + status);
+        throw new IOException("status " + status);
     }
 
-    private HttpRequest request(Queue.Item item) throws GeneralSecurityException {
-        Event event = item.event();
-        byte[] body = event.payload().json().getBytes(StandardCharsets.UTF_8);
+    // Customers depend on these names, so they are not taken from the event's class.
+    private static byte[] body(Event event) {
+        ObjectNode body = JsonNodeFactory.instance.objectNode();
+        body.put("type", event.type()).put("timestamp", event.occurredAt().toString());
+        ObjectNode data = body.putObject("data").put("id", event.entity().id());
+        if (event.type().equals("order.placed")) {
+            data.put("total_cents", event.payload().as(Placed.class).cents());
+        }
+        return body.toString().getBytes(StandardCharsets.UTF_8);
+    }
+
+    private HttpResponse send(Endpoint endpoint, Event event) throws IOException, GeneralSecurityException {
+        byte[] body = body(event);
         String timestamp = Long.toString(Instant.now().getEpochSecond());
-        String secret = endpoints.secret(item.tenant(), item.instance());
-        return HttpRequest.newBuilder(endpoints.url(item.tenant(), item.instance()))
-                .header("Content-Type", "application/json")
-                .header("Webhook-Id", event.id().toString())
-                .header("Webhook-Timestamp", timestamp)
-                .header("Webhook-Signature", sign(secret, event.id() + "." + timestamp + ".", body))
-                .header("Webhook-Event-Type", encode(event.type()))
-                .header("Webhook-Entity-Type", encode(event.entity().type()))
-                .header("Webhook-Entity-Id", encode(event.entity().id()))
-                .POST(HttpRequest.BodyPublishers.ofByteArray(body))
-                .build();
+        Map<String, String> headers = Map.of(
+                "Webhook-Id", event.id().toString(),
+                "Webhook-Timestamp", timestamp,
+                "Webhook-Signature", sign(endpoint.secret(), event.id() + "." + timestamp + ".", body));
+        return client.post(endpoint.url(), headers, body);
     }
 
     private static String sign(String secret, String prefix, byte[] body) throws GeneralSecurityException {
@@ -101,20 +96,6 @@ class Webhooks implements ConsumerSpec.Handler {
         mac.init(new SecretKeySpec(key, "HmacSHA256"));
         mac.update(prefix.getBytes(StandardCharsets.UTF_8));
         return "v1," + Base64.getEncoder().encodeToString(mac.doFinal(body));
-    }
-
-    // HttpRequest.timeout ends when the headers arrive. This deadline covers the body too.
-    private HttpResponse<Void> send(HttpRequest request) throws IOException, InterruptedException {
-        var call = http.sendAsync(request, HttpResponse.BodyHandlers.discarding());
-        try {
-            return call.get(5, TimeUnit.SECONDS);
-        } catch (TimeoutException e) {
-            throw new HttpTimeoutException("no complete response within 5 s");
-        } catch (ExecutionException e) {
-            throw new IOException(e.getCause());
-        } finally {
-            call.cancel(true); // closes the connection of an unfinished call
-        }
     }
 
     private static Optional<Duration> retryAfter(String value) {
@@ -129,10 +110,6 @@ class Webhooks implements ConsumerSpec.Handler {
     private static long secondsUntil(String date) {
         Instant until = DateTimeFormatter.RFC_1123_DATE_TIME.parse(date, Instant::from);
         return until.getEpochSecond() - Instant.now().getEpochSecond();
-    }
-
-    private static String encode(String text) {
-        return URLEncoder.encode(text, StandardCharsets.UTF_8).replace("+", "%20");
     }
 }
 // end

@@ -1,17 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package com.example.webhooks;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import com.example.support.Applications;
 import com.standardwebhooks.Webhook;
 import com.standardwebhooks.exceptions.WebhookVerificationException;
+import dev.fanout.EntityRef;
 import dev.fanout.Fanout;
 import dev.fanout.InstanceSpec;
 import dev.fanout.Queue;
-import dev.fanout.spring.boot.FanoutEvent;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
 import java.io.IOException;
@@ -19,19 +19,15 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.URI;
-import java.net.URLDecoder;
-import java.net.http.HttpClient;
 import java.net.http.HttpHeaders;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
-import java.nio.charset.StandardCharsets;
+import java.sql.Timestamp;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.time.temporal.ChronoUnit;
-import java.util.Base64;
 import java.util.List;
+import java.util.Map;
 import java.util.UUID;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
@@ -42,10 +38,10 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.springframework.boot.autoconfigure.SpringBootApplication;
-import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.context.ConfigurableApplicationContext;
-import org.springframework.transaction.support.TransactionTemplate;
+import org.springframework.context.support.GenericApplicationContext;
+import org.springframework.jdbc.core.JdbcTemplate;
+import tools.jackson.databind.json.JsonMapper;
 
 /** Runs the webhook recipe in Spring Boot against loopback servers. Each test has its own tenants. */
 @FanoutTest
@@ -55,12 +51,6 @@ class WebhooksRecipeTest {
 
     private static final Duration PATIENCE = Duration.ofSeconds(45);
 
-    @SpringBootApplication
-    static class Application {}
-
-    @FanoutEvent(type = "order.placed", entity = "order", id = "id", tenant = "customer")
-    record Placed(String id, String customer) {}
-
     private Receiver receiver;
     private ConfigurableApplicationContext context;
     private Fanout<?> fanout;
@@ -69,40 +59,87 @@ class WebhooksRecipeTest {
     @BeforeAll
     void start(TestDatabase database) throws IOException {
         receiver = new Receiver();
-        context = new SpringApplicationBuilder(Application.class)
-                .initializers(starting -> starting.getBeanFactory().registerSingleton("endpoints", receiver))
+        context = Applications.of(database, Webhooks.class)
+                .initializers((GenericApplicationContext starting) -> {
+                    starting.getBeanFactory().registerSingleton("endpoints", receiver);
+                    starting.registerBean(WebhookClient.class, Loopback::client);
+                })
                 .run(
-                        "--spring.config.name=none",
-                        "--spring.main.web-application-type=none",
-                        "--spring.datasource.url=" + database.jdbcUrl(),
-                        "--spring.datasource.username=" + database.user(),
-                        "--spring.datasource.password=" + database.password(),
                         "--fanout.publish=at-commit",
-                        "--fanout.streams.orders.entities=order");
+                        "--fanout.streams.orders.entities=order",
+                        // Renames every stored field.
+                        "--spring.jackson.property-naming-strategy=UPPER_CAMEL_CASE");
         fanout = context.getBean(Fanout.class);
         webhooks = fanout.queue("webhooks");
     }
 
     @AfterAll
-    void stop() {
+    void stop() throws IOException {
         context.close();
         receiver.close();
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"42", "заказ 7+1%\r\nWebhook-Id: other"})
-    void the_receiver_learns_the_type_and_the_entity(String id) {
+    void the_body_has_only_the_public_names_whatever_the_stored_ones_are(String id) {
         String tenant = newTenant();
         place(tenant, id);
 
         Receiver.Call call = awaitAccepted(tenant, 1).get(0);
         assertThat(call.headers().get("Webhook-Id")).hasSize(1);
-        assertThat(call.headers().getFirst("Webhook-Event-Type")).isEqualTo("order.placed");
-        assertThat(call.headers().getFirst("Webhook-Entity-Type")).isEqualTo("order");
-        String encoded = call.headers().getFirst("Webhook-Entity-Id");
-        assertThat(encoded).doesNotContain("+");
-        assertThat(URLDecoder.decode(encoded, UTF_8)).isEqualTo(id);
-        assertThat(call.body()).contains(tenant);
+        assertThat(call.headers().get("Content-Type")).containsExactly("application/json");
+        Map<String, Object> stored = context.getBean(JdbcTemplate.class)
+                .queryForMap(
+                        "select payload::text, occurred_at from fanout.event where id = ?::uuid",
+                        call.headers().getFirst("Webhook-Id"));
+        assertThat(stored.get("payload")).asString().contains("\"Cents\"", "\"Email\"");
+        String occurredAt = ((Timestamp) stored.get("occurred_at")).toInstant().toString();
+        assertThat(JsonMapper.shared().readValue(call.body(), Object.class))
+                .isEqualTo(Map.of(
+                        "type",
+                        "order.placed",
+                        "timestamp",
+                        occurredAt,
+                        "data",
+                        Map.of("id", id, "total_cents", 1250)));
+    }
+
+    @Test
+    void an_erasure_is_sent_with_only_the_id() {
+        String tenant = newTenant();
+        place(tenant, "1");
+        awaitAccepted(tenant, 1);
+        await().atMost(PATIENCE).until(() -> isEmpty(tenant));
+        fanout.erase(new EntityRef(tenant, "order", "1"));
+
+        assertThat(awaitAccepted(tenant, 2).get(1).body())
+                .contains("\"type\":\"order.deleted\"", "\"data\":{\"id\":\"1\"}");
+    }
+
+    @Test
+    void an_endpoint_gets_only_its_tenants_events_and_none_gets_those_without_a_tenant() {
+        String tenant = newTenant();
+        webhooks.register(InstanceSpec.of("erp"));
+        place(EntityRef.DEFAULT_TENANT, "without a tenant");
+        awaitHealthyDelivery();
+        place(tenant, "own");
+
+        await().atMost(PATIENCE)
+                .untilAsserted(() -> assertThat(webhooks.dead(EntityRef.DEFAULT_TENANT, "erp", 10))
+                        .extracting(Queue.Dead::cause)
+                        .containsExactly("the event has no tenant: set tenant in @FanoutEvent"));
+        assertThat(receiver.calls(EntityRef.DEFAULT_TENANT)).isEmpty();
+        assertThat(awaitAccepted(tenant, 1).get(0).body()).contains("\"own\"");
+    }
+
+    @Test
+    void an_endpoint_may_take_more_than_five_seconds() {
+        String tenant = newTenant();
+        receiver.delays.put(tenant, Duration.ofSeconds(6));
+        place(tenant, "1");
+
+        await().atMost(PATIENCE).until(() -> !receiver.calls(tenant).isEmpty() && isEmpty(tenant));
+        assertThat(receiver.calls(tenant)).hasSize(1);
     }
 
     @Test
@@ -120,7 +157,7 @@ class WebhooksRecipeTest {
                             .filteredOn(status -> tenants.contains(status.tenant()))
                             .hasSize(16)
                             .allSatisfy(status ->
-                                    assertThat(status.lastFailure()).contains("no complete response within 5 s")));
+                                    assertThat(status.lastFailure()).contains("no complete response within 15 s")));
             receiver.elsewhere.clear();
         }
         tenants.forEach(tenant -> webhooks.retryNow(tenant, "erp"));
@@ -192,8 +229,8 @@ class WebhooksRecipeTest {
     }
 
     @ParameterizedTest
-    @ValueSource(ints = {408, 500, 503})
-    void a_temporary_failure_is_retried_with_the_same_id(int status) {
+    @ValueSource(ints = {301, 400, 401, 404, 408, 500, 503})
+    void any_other_status_is_retried_with_the_same_id(int status) {
         String tenant = newTenant();
         receiver.answer(tenant, status);
         place(tenant, "1");
@@ -204,6 +241,7 @@ class WebhooksRecipeTest {
         assertThat(receiver.calls(tenant))
                 .extracting(call -> call.headers().getFirst("Webhook-Id"))
                 .containsOnly(id);
+        assertThat(receiver.removed).doesNotContain(tenant);
     }
 
     @Test
@@ -212,7 +250,7 @@ class WebhooksRecipeTest {
         // The socket reserves a port without listening on it.
         try (Socket reserved = new Socket()) {
             reserved.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
-            receiver.elsewhere.put(tenant, URI.create("http://127.0.0.1:" + reserved.getLocalPort()));
+            receiver.elsewhere.put(tenant, Loopback.url(reserved.getLocalPort(), tenant));
             place(tenant, "1");
             awaitRetry(tenant);
             receiver.elsewhere.remove(tenant);
@@ -220,17 +258,16 @@ class WebhooksRecipeTest {
         }
     }
 
-    @ParameterizedTest
-    @ValueSource(ints = {301, 400, 410})
-    void any_other_rejection_makes_the_item_dead(int status) {
+    @Test
+    void a_refused_url_hides_its_password_and_its_events_follow_once_it_is_corrected() {
         String tenant = newTenant();
-        receiver.answer(tenant, status, "600");
+        receiver.elsewhere.put(
+                tenant, URI.create(receiver.url(tenant).toString().replace("https://", "http://ada:s3cret@")));
         place(tenant, "1");
 
-        await().atMost(PATIENCE)
-                .untilAsserted(() -> assertThat(webhooks.dead(tenant, "erp", 10))
-                        .extracting(Queue.Dead::cause)
-                        .containsExactly("status " + status));
+        assertThat(awaitRetry(tenant).lastFailure()).contains("https://").doesNotContain("s3cret");
+        receiver.elsewhere.remove(tenant);
+        awaitAccepted(tenant, 1);
     }
 
     @ParameterizedTest
@@ -246,9 +283,7 @@ class WebhooksRecipeTest {
             // The order's next event follows only once the first is settled.
             receiver.elsewhere.remove(tenant);
             place(tenant, "1");
-            await().atMost(PATIENCE)
-                    .until(() -> !receiver.accepted(tenant).isEmpty()
-                            && webhooks.depths(tenant, 1).stream().allMatch(depth -> depth.items() == 0));
+            await().atMost(PATIENCE).until(() -> !receiver.accepted(tenant).isEmpty() && isEmpty(tenant));
 
             assertThat(server.requests).hasValue(1);
             assertThat(receiver.calls(tenant)).hasSize(1);
@@ -265,8 +300,8 @@ class WebhooksRecipeTest {
         receiver.answer(tenant, 204);
         awaitAccepted(tenant, 1);
 
-        Webhook own = new Webhook(receiver.secret(tenant, "erp"));
-        Webhook other = new Webhook(receiver.secret("another tenant", "erp"));
+        Webhook own = new Webhook(receiver.secret(tenant));
+        Webhook other = new Webhook(receiver.secret("another tenant"));
         for (Receiver.Call call : receiver.calls(tenant)) {
             HttpHeaders headers = HttpHeaders.of(call.headers(), (name, value) -> true);
             assertThat(call.body()).contains("заказ");
@@ -293,37 +328,6 @@ class WebhooksRecipeTest {
         webhooks.remove(tenant, "erp");
     }
 
-    @Test
-    void a_login_in_the_url_is_sent_only_with_the_pages_header() throws Exception {
-        String tenant = newTenant();
-        URI url = URI.create(receiver.url(tenant, "erp").toString().replace("//", "//ada:p%40ss@"));
-        receiver.elsewhere.put(tenant, url);
-        receiver.logins.put(tenant, "Basic YWRhOnBAc3M=");
-        place(tenant, "1");
-
-        await().atMost(PATIENCE)
-                .untilAsserted(() -> assertThat(webhooks.dead(tenant, "erp", 10))
-                        .extracting(Queue.Dead::cause)
-                        .containsExactly("status 401"));
-
-        HttpResponse<Void> response =
-                HttpClient.newHttpClient().send(withLogin(url).build(), HttpResponse.BodyHandlers.discarding());
-        assertThat(response.statusCode()).isEqualTo(204);
-        assertThat(withLogin(receiver.url("open", "erp")).build().headers().map())
-                .isEmpty();
-    }
-
-    // snippet: webhook-login
-    private static HttpRequest.Builder withLogin(URI url) {
-        HttpRequest.Builder request = HttpRequest.newBuilder(url);
-        if (url.getUserInfo() != null) {
-            byte[] login = url.getUserInfo().getBytes(StandardCharsets.UTF_8);
-            request.header("Authorization", "Basic " + Base64.getEncoder().encodeToString(login));
-        }
-        return request;
-    }
-    // end
-
     private String newTenant() {
         String tenant = UUID.randomUUID().toString();
         webhooks.register(InstanceSpec.of(tenant, "erp"));
@@ -331,8 +335,11 @@ class WebhooksRecipeTest {
     }
 
     private void place(String tenant, String id) {
-        context.getBean(TransactionTemplate.class)
-                .executeWithoutResult(transaction -> context.publishEvent(new Placed(id, tenant)));
+        Applications.publish(context, new Placed(id, tenant, "ada@customer.test", 1250));
+    }
+
+    private boolean isEmpty(String tenant) {
+        return webhooks.depths(tenant, 1).stream().allMatch(depth -> depth.items() == 0);
     }
 
     private void awaitHealthyDelivery() {

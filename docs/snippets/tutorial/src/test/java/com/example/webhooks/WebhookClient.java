@@ -1,0 +1,79 @@
+// SPDX-License-Identifier: Apache-2.0
+package com.example.webhooks;
+
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
+import java.util.Base64;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import javax.net.ssl.SSLContext;
+import org.apache.hc.client5.http.DnsResolver;
+import org.apache.hc.client5.http.SystemDefaultDnsResolver;
+import org.apache.hc.client5.http.classic.methods.HttpPost;
+import org.apache.hc.client5.http.impl.classic.CloseableHttpClient;
+import org.apache.hc.client5.http.impl.classic.HttpClients;
+import org.apache.hc.client5.http.impl.io.PoolingHttpClientConnectionManagerBuilder;
+import org.apache.hc.client5.http.ssl.DefaultClientTlsStrategy;
+import org.apache.hc.core5.http.ContentType;
+import org.apache.hc.core5.http.HttpResponse;
+import org.apache.hc.core5.http.io.entity.ByteArrayEntity;
+import org.apache.hc.core5.ssl.SSLContexts;
+import org.springframework.stereotype.Component;
+
+// snippet: webhook-client
+@Component
+class WebhookClient implements AutoCloseable {
+    private final Executor deadline = CompletableFuture.delayedExecutor(15, TimeUnit.SECONDS, Runnable::run);
+    private final CloseableHttpClient http;
+
+    WebhookClient() {
+        this(SystemDefaultDnsResolver.INSTANCE, Set.of(), SSLContexts.createSystemDefault());
+    }
+
+    WebhookClient(DnsResolver dns, Set<InetAddress> exempt, SSLContext tls) {
+        // The minimal client follows no redirect, keeps no cookie, repeats no call and uses no HTTP proxy.
+        http = HttpClients.createMinimal(PoolingHttpClientConnectionManagerBuilder.create()
+                .setDnsResolver(new PublicAddresses(dns, exempt))
+                .setTlsSocketStrategy(new DefaultClientTlsStrategy(tls))
+                .setMaxConnPerRoute(16) // the consumer's concurrency
+                .setMaxConnTotal(200)
+                .build());
+    }
+
+    /** Returns the status and the headers, and discards the response's body. */
+    HttpResponse post(URI url, Map<String, String> headers, byte[] body) throws IOException {
+        if (!"https".equalsIgnoreCase(url.getScheme()) || url.getHost() == null) {
+            throw new IOException("the endpoint's URL must start with https:// and a host");
+        }
+        HttpPost post = new HttpPost(url);
+        headers.forEach(post::setHeader);
+        if (url.getUserInfo() != null) {
+            byte[] login = url.getUserInfo().getBytes(StandardCharsets.UTF_8);
+            post.setHeader("Authorization", "Basic " + Base64.getEncoder().encodeToString(login));
+        }
+        post.setEntity(new ByteArrayEntity(body, ContentType.create("application/json")));
+        // The client's own timeouts start again with each byte. This one covers the whole call.
+        var timeout = CompletableFuture.runAsync(post::cancel, deadline);
+        try {
+            return http.execute(post, response -> response);
+        } catch (IOException | IllegalStateException e) {
+            if (post.isCancelled()) {
+                throw new IOException("no complete response within 15 s");
+            }
+            throw e;
+        } finally {
+            timeout.cancel(false);
+        }
+    }
+
+    @Override
+    public void close() throws IOException {
+        http.close();
+    }
+}
+// end
