@@ -20,6 +20,7 @@ create table fanout.document_definition (
     migration_job        bigint not null default 0,
     nodes                jsonb not null default '{}'::jsonb,
     trigger_access       text[],
+    partial_children     text[],
     PRIMARY KEY (name)
 ) with (fillfactor=50);
 CREATE TRIGGER record_author BEFORE INSERT OR UPDATE OF name, id_query, id_query_path, id_query_author ON fanout.document_definition FOR EACH ROW WHEN (new.id_query IS NOT NULL) EXECUTE FUNCTION fanout.document_record_author();

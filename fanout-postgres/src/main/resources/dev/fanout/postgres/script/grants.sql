@@ -85,6 +85,8 @@ grant select on ${schema}.document_status, ${schema}.document_refreshes, ${schem
    to ${roles}_reader;
 grant select on ${schema}.document_definition, ${schema}.document_id to ${roles}_appender;
 grant insert on ${schema}.document_missed to ${roles}_appender;
+grant select on ${schema}.withdrawal to ${roles}_appender;
+grant select, insert, delete on ${schema}.withdrawal to ${roles}_runner;
 grant select on ${schema}.document_orphans, ${schema}.document_watches to ${roles}_reader;
 grant select, insert, update, delete on ${schema}.document_watch to ${roles}_runner;
 grant insert on ${schema}.document_change to ${roles}_appender;
