@@ -9,11 +9,13 @@ import dev.fanout.Inventory;
 import dev.fanout.Verified;
 import dev.fanout.Verified.Kind;
 import dev.fanout.Verified.Mismatch;
+import dev.fanout.internal.log.WithdrawnEvents;
 import dev.fanout.internal.store.Attachments.Holding;
 import dev.fanout.internal.store.Attachments.Stored;
 import dev.fanout.internal.store.Cursors.Gate;
 import dev.fanout.internal.store.Layout.Attachment;
 import dev.fanout.internal.store.Storage;
+import dev.fanout.internal.store.Withdrawals.Reader;
 import dev.fanout.internal.topology.EventsBeforeAttachment;
 import dev.fanout.internal.upcast.Upcasters;
 import java.util.ArrayList;
@@ -160,8 +162,18 @@ final class ProjectionVersionVerifier {
     }
 
     /** A derived store may drop deleted entities. */
-    private static Optional<Kind> missing(Holding applied) {
-        return applied.deleted() ? Optional.empty() : Optional.of(Kind.MISSING);
+    private Optional<Kind> missing(Holding applied) {
+        boolean deleted = applied.deleted()
+                || received(applied.entity(), applied.version())
+                        .filter(Event::deleted)
+                        .isPresent();
+        return deleted ? Optional.empty() : Optional.of(Kind.MISSING);
+    }
+
+    /** Reads an event as the child has received it. */
+    private Optional<Event> received(EntityRef entity, long version) {
+        List<Event> stored = store.log().event(entity, version).stream().toList();
+        return new WithdrawnEvents(store).of(Reader.of(child), stored).stream().findFirst();
     }
 
     private Optional<Kind> kind(long held, Holding applied) throws Exception {
@@ -189,7 +201,7 @@ final class ProjectionVersionVerifier {
         if (mismatch.kind() == Kind.EXCESS || mismatch.kind() == Kind.AHEAD) {
             inventory.remove(entity);
         }
-        Optional<Event> last = store.log().event(entity, gate(entity)).map(upcasters::upcast);
+        Optional<Event> last = received(entity, gate(entity)).map(upcasters::upcast);
         if (last.isPresent()) {
             int incarnation = store.leases().survey().incarnation().no();
             inventory.reapply(last.get().in(incarnation));

@@ -6,8 +6,10 @@ import dev.fanout.FanoutException;
 import dev.fanout.Settings;
 import dev.fanout.StreamSpec.Partitioner;
 import dev.fanout.internal.engine.Engine;
+import dev.fanout.internal.log.WithdrawnEvents;
 import dev.fanout.internal.store.Layout;
 import dev.fanout.internal.store.Storage;
+import dev.fanout.internal.store.Withdrawals.Reader;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -34,8 +36,9 @@ public final class TenantEventReader {
         }
         Storage<?> store = engine.requireOpen();
         Settings settings = engine.engineConfig().settings();
-        return upcast(store.tenants()
-                .read(numbering(stream).no(), tenant, after, settings.slabRecords(), settings.slabBytes()));
+        int no = numbering(stream).no();
+        List<Event> stored = store.tenants().read(no, tenant, after, settings.slabRecords(), settings.slabBytes());
+        return upcast(new WithdrawnEvents(store).of(Reader.stream(no), stored));
     }
 
     /** Ends the page before an event that cannot be upcast, so that the caller receives all events up to it. */

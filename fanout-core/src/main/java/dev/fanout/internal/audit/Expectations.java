@@ -9,16 +9,21 @@ import dev.fanout.EntityRef;
 import dev.fanout.Event;
 import dev.fanout.Payload;
 import dev.fanout.internal.bridge.ContentDiff;
+import dev.fanout.internal.log.WithdrawnEvents;
 import dev.fanout.internal.runtime.ContextCalls;
 import dev.fanout.internal.runtime.SanitizingLogger;
 import dev.fanout.internal.store.AuditRecords.EntityState;
 import dev.fanout.internal.store.History;
+import dev.fanout.internal.store.Withdrawals.Reader;
 import dev.fanout.internal.topology.ChildFilter;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
@@ -26,7 +31,8 @@ import org.jspecify.annotations.Nullable;
  * Computes the expected content of entities from a source's rows, from their events, or from both.
  *
  * <p>An event that the child has applied counts whatever the filters say now. If the filters reject the newest event, the
- * store keeps the last applied one. An erased entity has no entry, even if the source still has its row.
+ * store keeps the last applied one. An erased entity has no entry, even if the source still has its row. Neither has a document that the
+ * filters reject, unless the child is partial.
  */
 final class Expectations {
 
@@ -36,6 +42,7 @@ final class Expectations {
     private final AuditedStore store;
     private final @Nullable Target target;
     private final @Nullable AuditSource source;
+    private final WithdrawnEvents documents;
     private boolean warned;
 
     Expectations(AuditContext context, AuditedStore store, @Nullable Target target) {
@@ -43,6 +50,7 @@ final class Expectations {
         this.store = store;
         this.target = target;
         this.source = context.audit().source();
+        this.documents = new WithdrawnEvents(context.store());
     }
 
     /** Reads the current expectations of distinct entities. */
@@ -77,17 +85,34 @@ final class Expectations {
         states.values().stream()
                 .filter(state -> state.gate() > 0 && state.gate() < state.version())
                 .forEach(state -> behind.put(state.entity(), state.gate()));
-        Map<EntityRef, Event> older = new HashMap<>();
-        if (!behind.isEmpty()) {
-            context.records().events(behind).forEach(event -> older.put(event.entity(), event));
+        List<Event> events =
+                new ArrayList<>(behind.isEmpty() ? List.of() : context.records().events(behind));
+        List<Long> documentNumbers = new ArrayList<>();
+        for (EntityState state : states.values()) {
+            Event newest = state.newest();
+            if (newest != null && state.gate() >= state.version()) {
+                events.add(newest);
+            }
+            if (newest != null && isFiltered() && documents.isDocument(newest)) {
+                documentNumbers.add(state.no());
+            }
+        }
+        Map<EntityRef, Event> received = new HashMap<>();
+        Set<Long> mirrored = new HashSet<>();
+        if (target != null) {
+            documents.of(Reader.of(target.child()), events).forEach(event -> received.put(event.entity(), event));
+            if (!documentNumbers.isEmpty()) {
+                mirrored.addAll(
+                        documents.stored().held(target.child(), documentNumbers).keySet());
+            }
         }
         return context.call("the comparison", () -> {
             Map<EntityRef, Expected> expected = new LinkedHashMap<>();
             for (EntityRef entity : entities) {
                 EntityState state = states.get(entity);
-                Event applied = state != null && state.gate() >= state.version() ? state.newest() : older.get(entity);
+                boolean isMirrored = state != null && mirrored.contains(state.no());
                 try {
-                    expected.put(entity, of(entity, state, applied, rows.get(entity)));
+                    expected.put(entity, of(entity, state, received.get(entity), rows.get(entity), isMirrored));
                 } catch (InterruptedException timeout) {
                     throw timeout;
                 } catch (Exception | AssertionError failure) {
@@ -99,7 +124,18 @@ final class Expectations {
         });
     }
 
-    private Expected of(EntityRef entity, @Nullable EntityState state, @Nullable Event applied, @Nullable Row row)
+    /** Returns whether the path has a filter, and this process knows all of its filters. */
+    private boolean isFiltered() {
+        ChildFilter filter = target == null ? null : target.filter();
+        return filter != null && !filter.acceptsAll();
+    }
+
+    private Expected of(
+            EntityRef entity,
+            @Nullable EntityState state,
+            @Nullable Event applied,
+            @Nullable Row row,
+            boolean isMirrored)
             throws Exception {
         Event newest = state == null ? null : state.newest();
         if (newest != null && newest.erased()) {
@@ -107,7 +143,7 @@ final class Expectations {
         }
         if (source == null) {
             boolean mayBePruned = state == null && entity.id().startsWith(History.GENERATED_ID_PREFIX);
-            return mayBePruned ? Expected.unknown(null) : ofEvents(state, applied);
+            return mayBePruned ? Expected.unknown(null) : ofEvents(state, applied, isMirrored);
         }
         String value = row == null ? null : row.value();
         // A tombstone that a history window has removed may have been an erasure.
@@ -122,27 +158,38 @@ final class Expectations {
         Event current = newest == null || newest.deleted() ? null : upcast(newest);
         if (value == null) {
             return state == null || state.deleted()
-                    ? ofEvents(state, applied)
+                    ? ofEvents(state, applied, isMirrored)
                     : new Expected(true, null, upcast(applied), gate, true, state);
         }
         if (current != null
                 && ContentDiff.fields(value, current.payload().json()).isEmpty()) {
-            return ofEvents(state, applied);
+            return ofEvents(state, applied, isMirrored);
         }
         Event published = asEvent(entity, value, current);
-        return passes(published, gate)
-                ? new Expected(true, content(published), upcast(applied), gate, true, state)
-                : ofEvents(state, applied);
+        boolean passes = passes(published, gate);
+        return passes || isMirrored
+                ? new Expected(true, passes ? content(published) : null, upcast(applied), gate, true, state)
+                : ofEvents(state, applied, isMirrored);
     }
 
-    private Expected ofEvents(@Nullable EntityState state, @Nullable Event applied) throws Exception {
+    /** {@code isMirrored} says that the entity is a document, which the store holds only while it passes the filters. */
+    private Expected ofEvents(@Nullable EntityState state, @Nullable Event applied, boolean isMirrored)
+            throws Exception {
         if (state == null) {
             return Expected.NOTHING;
+        }
+        Event document = isMirrored ? upcast(state.newest()) : null;
+        if (document != null && (document.deleted() || !passes(document, state.gate()))) {
+            Event deletion = document.deleted() ? document : documents.stored().deletion(document);
+            return new Expected(true, null, deletion, deletion.version(), false, state);
         }
         Event newest = state.routed() && state.gate() < state.version() ? upcast(state.newest()) : null;
         Event event = newest != null && passes(newest, state.gate()) ? newest : upcast(applied);
         if (event != null) {
-            return new Expected(true, event.deleted() ? null : content(event), event, event.version(), false, state);
+            // A document that a repair only writes has no gate, so the child would get no deletion for it.
+            boolean needsEvent = isMirrored && event.version() > state.gate();
+            return new Expected(
+                    true, event.deleted() ? null : content(event), event, event.version(), needsEvent, state);
         }
         // A history window removes gates with their events, so a missing gate does not always mean that nothing was
         // applied.

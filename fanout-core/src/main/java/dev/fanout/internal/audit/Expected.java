@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * @param content the content; null for no entry
  * @param event the stored event that a repair passes to the store
  * @param version the version that a repair stores
- * @param unpublished whether the source's row differs from the entity's newest event
+ * @param unpublished whether the repair needs a new event, as when the source's row differs from the entity's newest one
  * @param state the entity in fanout; null if it has no event, or was not read
  */
 record Expected(

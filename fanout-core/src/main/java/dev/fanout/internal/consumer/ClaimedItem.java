@@ -4,8 +4,11 @@ package dev.fanout.internal.consumer;
 import dev.fanout.Event;
 import dev.fanout.FanoutException;
 import dev.fanout.Queue.Item;
+import dev.fanout.internal.log.WithdrawnEvents;
 import dev.fanout.internal.store.Claims.Claim;
 import dev.fanout.internal.store.Claims.InstanceQueue;
+import dev.fanout.internal.store.Withdrawals.Reader;
+import java.util.List;
 
 /**
  * A claimed item, with the identifiers that the store needs to settle it.
@@ -28,6 +31,16 @@ record ClaimedItem(String queue, InstanceQueue line, Claim claim, Event event) i
     @Override
     public int attempt() {
         return claim.attempt();
+    }
+
+    /** Returns items as their instances receive them: with a deletion in place of a withdrawn document. */
+    static List<Item> received(List<ClaimedItem> items, WithdrawnEvents documents) {
+        return List.copyOf(documents.replace(
+                items, ClaimedItem::event, item -> Reader.instance(item.line.no()), ClaimedItem::with));
+    }
+
+    ClaimedItem with(Event other) {
+        return new ClaimedItem(queue, line, claim, other);
     }
 
     /** Returns an item that the application has handed back, or refuses one that is not from this queue. */

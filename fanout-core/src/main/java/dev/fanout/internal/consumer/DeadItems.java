@@ -4,8 +4,10 @@ package dev.fanout.internal.consumer;
 import dev.fanout.Event;
 import dev.fanout.Queue.Dead;
 import dev.fanout.internal.log.QueueItemEventCache;
+import dev.fanout.internal.log.WithdrawnEvents;
 import dev.fanout.internal.store.Claims;
 import dev.fanout.internal.store.Claims.InstanceQueue;
+import dev.fanout.internal.store.Withdrawals.Reader;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -21,6 +23,7 @@ public final class DeadItems {
     private final String queue;
     private final Claims claims;
     private final QueueItemEventCache itemEventCache;
+    private final WithdrawnEvents documents;
     private final DepthMonitor depths;
     private final Consumer<InstanceQueue> changed;
 
@@ -29,11 +32,13 @@ public final class DeadItems {
             String queue,
             Claims claims,
             QueueItemEventCache itemEventCache,
+            WithdrawnEvents documents,
             DepthMonitor depths,
             Consumer<InstanceQueue> changed) {
         this.queue = queue;
         this.claims = claims;
         this.itemEventCache = itemEventCache;
+        this.documents = documents;
         this.depths = depths;
         this.changed = changed;
     }
@@ -80,7 +85,12 @@ public final class DeadItems {
                 all.add(new Dead(new ClaimedItem(queue, line.get(), one.claim(), event), one.cause(), one.diedAt()));
             }
         }
-        return all;
+        return documents.replace(
+                all,
+                one -> one.item().event(),
+                one -> Reader.instance(line.get().no()),
+                (one, deletion) ->
+                        new Dead(ClaimedItem.of(queue, one.item()).with(deletion), one.cause(), one.diedAt()));
     }
 
     /** Requeues the dead items of an instance, and returns their number. */

@@ -10,6 +10,7 @@ import dev.fanout.Outcome;
 import dev.fanout.Queue;
 import dev.fanout.Settings;
 import dev.fanout.Status.Problem;
+import dev.fanout.internal.log.WithdrawnEvents;
 import dev.fanout.internal.problem.ProblemKind;
 import dev.fanout.internal.runtime.SanitizingLogger;
 import dev.fanout.internal.store.Claims.Claim;
@@ -358,7 +359,8 @@ final class DeclaredInstance {
     Outcome handle(Queue.Item item, ConsumerSpec consumer, Supplier<String> currentName) throws Exception {
         ConsumerSpec.Handler handler = consumer.handler();
         Event event = item.event();
-        if (event.erased() || Filters.passes(spec.filter(), event)) {
+        boolean deletesDocument = event.deleted() && new WithdrawnEvents(store).isDocument(event);
+        if (event.erased() || deletesDocument || Filters.passes(spec.filter(), event)) {
             return handler.handle(item);
         }
         Outcome diverted = currentName.get().equals(queue) ? divert(item, consumer.lease()) : leave(item);

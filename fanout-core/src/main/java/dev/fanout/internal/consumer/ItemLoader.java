@@ -6,6 +6,7 @@ import dev.fanout.Queue.Item;
 import dev.fanout.Settings;
 import dev.fanout.internal.log.QueueItemEventCache;
 import dev.fanout.internal.log.QueueItemEventCache.Found;
+import dev.fanout.internal.log.WithdrawnEvents;
 import dev.fanout.internal.store.Claims.Claim;
 import dev.fanout.internal.store.Claims.Holding;
 import dev.fanout.internal.store.Claims.InstanceQueue;
@@ -14,6 +15,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
@@ -30,12 +32,19 @@ final class ItemLoader {
 
     private final String queue;
     private final QueueItemEventCache itemEventCache;
+    private final WithdrawnEvents documents;
     private final ItemSettler settler;
     private final Settings settings;
 
-    ItemLoader(String queue, QueueItemEventCache itemEventCache, ItemSettler settler, Settings settings) {
+    ItemLoader(
+            String queue,
+            QueueItemEventCache itemEventCache,
+            WithdrawnEvents documents,
+            ItemSettler settler,
+            Settings settings) {
         this.queue = queue;
         this.itemEventCache = itemEventCache;
+        this.documents = documents;
         this.settler = settler;
         this.settings = settings;
     }
@@ -43,12 +52,14 @@ final class ItemLoader {
     /** Returns the items of claims that came with their events. If any is left out, it reads them all. */
     List<Item> load(InstanceQueue line, List<Claim> got, List<LogRecord> events) {
         itemEventCache.dropIfStale();
-        return events.size() < got.size()
-                ? load(List.of(line), got)
-                : IntStream.range(0, got.size())
-                        .<Item>mapToObj(i -> new ClaimedItem(
-                                queue, line, got.get(i), events.get(i).event()))
-                        .toList();
+        if (events.size() < got.size()) {
+            return load(List.of(line), got);
+        }
+        List<ClaimedItem> items = IntStream.range(0, got.size())
+                .mapToObj(i ->
+                        new ClaimedItem(queue, line, got.get(i), events.get(i).event()))
+                .toList();
+        return read(got, Map.of(line.no(), line), () -> ClaimedItem.received(items, documents));
     }
 
     /** Returns the items of some claims on the given instances. */
@@ -58,8 +69,8 @@ final class ItemLoader {
             return List.of();
         }
         Map<Long, InstanceQueue> names = lines.stream().collect(Collectors.toMap(InstanceQueue::no, line -> line));
-        Found found = read(got, names);
-        List<Item> items = new ArrayList<>();
+        Found found = read(got, names, () -> itemEventCache.of(queue, got));
+        List<ClaimedItem> stored = new ArrayList<>();
         List<Claim> gone = new ArrayList<>();
         List<Claim> unreadable = new ArrayList<>();
         List<Claim> later = new ArrayList<>();
@@ -72,11 +83,12 @@ final class ItemLoader {
                             .anyMatch(one -> one.line() == claim.line() && one.entityNo() == claim.entityNo())) {
                 later.add(claim); // MUST NOT overtake its entity's unreadable item
             } else if (event != null && line != null) {
-                items.add(new ClaimedItem(queue, line, claim, event));
+                stored.add(new ClaimedItem(queue, line, claim, event));
             } else {
                 (found.unreadable().contains(eventKey) ? unreadable : gone).add(claim);
             }
         }
+        List<Item> items = read(got, names, () -> ClaimedItem.received(stored, documents));
         // A server that is short of memory fails every read. That counts against an event only if it persists.
         boolean countsAsFailure = found.others()
                 || unreadable.stream()
@@ -99,10 +111,10 @@ final class ItemLoader {
         return items;
     }
 
-    /** Reads the events. On failure, releases the claims so that they need not wait for their lease to expire. */
-    private Found read(List<Claim> got, Map<Long, InstanceQueue> lines) {
+    /** Runs a query. On failure, releases the claims so that they need not wait for their lease to expire. */
+    private <R> R read(List<Claim> got, Map<Long, InstanceQueue> lines, Supplier<R> query) {
         try {
-            return itemEventCache.of(queue, got);
+            return query.get();
         } catch (RuntimeException unread) {
             try {
                 settler.releaseClaims(got, lines, new Holding(false, settler.pauseOf(got), false, 0, null));

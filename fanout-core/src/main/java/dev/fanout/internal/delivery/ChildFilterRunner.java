@@ -33,6 +33,7 @@ import org.jspecify.annotations.Nullable;
  * @param isBackfill whether the records come from a rebuild
  * @param isForwarding whether the child publishes to a stream, and so needs payloads only for its filter
  * @param tombstoneRouter passes the tombstones of erased entities that the child may hold
+ * @param withdrawals passes a deletion in place of a rejected document that the child holds
  * @param slice a slice of the worker; each filtering gets a new one, which can end it between two records
  */
 public record ChildFilterRunner(
@@ -43,6 +44,7 @@ public record ChildFilterRunner(
         Upcasters upcasters,
         boolean isForwarding,
         @Nullable ChildTombstoneRouter tombstoneRouter,
+        @Nullable ChildWithdrawalRouter withdrawals,
         RejectionGuard rejectionGuard,
         TimeSlice slice) {
 
@@ -83,8 +85,21 @@ public record ChildFilterRunner(
      * @param deferred the entities whose records to skip
      */
     public FilterResult filter(List<LogRecord> records, Map<Long, Disposition> settled, Set<Long> deferred) {
+        if (withdrawals == null || !withdrawals.prepare(records, childFilter)) {
+            return filter(records, settled, deferred, null);
+        }
+        FilterResult result = filter(records, settled, deferred, withdrawals);
+        withdrawals.store();
+        return result;
+    }
+
+    private FilterResult filter(
+            List<LogRecord> records,
+            Map<Long, Disposition> settled,
+            Set<Long> deferred,
+            @Nullable ChildWithdrawalRouter documents) {
         TimeSlice time = slice.next();
-        if (childFilter.acceptsAll() && records.stream().noneMatch(this::needsExamination)) {
+        if (documents == null && childFilter.acceptsAll() && records.stream().noneMatch(this::needsExamination)) {
             return new FilterResult(records, List.of(), null);
         }
         if (tombstoneRouter != null) {
@@ -103,12 +118,14 @@ public record ChildFilterRunner(
                 if (!mayExamine(record, time)) {
                     return new FilterResult(examined.subList(0, i), failures, null);
                 }
+                boolean isWithdrawn = documents != null && documents.isWithdrawn(record);
                 LogRecord accepted;
                 try {
                     ChildFilter filter = isLeftByRebuild(record) ? pathFilter.get() : childFilter;
                     boolean bypasses = record.event().erased()
                             && (tombstoneRouter == null || tombstoneRouter.bypassesFilter(record, filter));
-                    accepted = bypasses ? record : accept(record, filter, callWatchdog);
+                    filter = documents == null ? filter : documents.filterFor(record, filter);
+                    accepted = bypasses ? record : isWithdrawn ? null : accept(record, filter, callWatchdog);
                 } catch (UnknownRevisionException unknown) {
                     return new FilterResult(examined.subList(0, i), failures, unknown);
                 } catch (Throwable failure) {
@@ -119,7 +136,7 @@ public record ChildFilterRunner(
                     }
                     continue;
                 }
-                if (accepted == null) {
+                if (accepted == null && !isWithdrawn) {
                     // MUST stay outside the try block: a failure of the store is no failure of the event.
                     check = check == null ? rejectionGuard.begin() : check;
                     try {
@@ -128,13 +145,20 @@ public record ChildFilterRunner(
                                     new DeferredEventException("the filter of another release accepts the event");
                             return new FilterResult(examined.subList(0, i), failures, deferral);
                         }
-                        settled.put(record.position(), Disposition.FILTERED);
                     } catch (AwaitedEventException awaited) {
                         skipped.add(record.entityNo());
                         failures.add(new FilterFailure(i, record, Outcome.failed(awaited)));
+                        continue;
                     }
+                }
+                accepted = accepted == null && documents != null ? documents.withdraw(record) : accepted;
+                if (accepted == null) {
+                    settled.put(record.position(), Disposition.FILTERED);
                 } else {
                     examined.set(i, accepted);
+                    if (documents != null) {
+                        documents.accepted(accepted);
+                    }
                     if (tombstoneRouter != null) {
                         tombstoneRouter.accepted(accepted);
                     }

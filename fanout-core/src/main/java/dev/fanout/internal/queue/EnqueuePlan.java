@@ -50,6 +50,7 @@ final class EnqueuePlan {
     private final Duration upcastTimeout;
     private final ChildFilter childFilter;
     private final InstanceTombstoneRouter tombstoneRouter;
+    private final InstanceWithdrawalRouter withdrawals;
     private final InstanceFilterRetrier instanceFilterRetrier;
     private final QueueDepthLimiter queueDepthLimiter;
     private final HangIsolatingFilterInvoker calls;
@@ -85,6 +86,7 @@ final class EnqueuePlan {
             QueueDeliveryFactory deliveryFactory,
             ChildFilter childFilter,
             InstanceTombstoneRouter tombstoneRouter,
+            InstanceWithdrawalRouter withdrawals,
             InstanceFilterRetrier instanceFilterRetrier,
             QueueDepthLimiter queueDepthLimiter,
             HangIsolatingFilterInvoker calls,
@@ -93,6 +95,7 @@ final class EnqueuePlan {
         this.upcastTimeout = deliveryFactory.settings().handlerTimeout();
         this.childFilter = childFilter;
         this.tombstoneRouter = tombstoneRouter;
+        this.withdrawals = withdrawals;
         this.instanceFilterRetrier = instanceFilterRetrier;
         this.queueDepthLimiter = queueDepthLimiter;
         this.calls = calls;
@@ -128,6 +131,7 @@ final class EnqueuePlan {
                     if (offered > 0 && !slice.mayContinue()) {
                         return;
                     }
+                    withdrawals.load(records.subList(offered, records.size()));
                     current = prepare.apply(records.get(offered));
                     remaining.addAll(current == null ? List.of() : candidates.apply(current));
                 }
@@ -140,25 +144,29 @@ final class EnqueuePlan {
         });
     }
 
-    /** Returns the instances whose declarative filter accepts a record, or that a tombstone must reach. */
+    /** Returns the instances whose declarative filter accepts a record, or that a tombstone or a withdrawal must reach. */
     Collection<CachedInstance> candidates(LogRecord record) {
-        return tombstoneRouter.candidates(record);
+        return withdrawals.candidates(record, tombstoneRouter.candidates(record));
+    }
+
+    InstanceWithdrawalRouter withdrawals() {
+        return withdrawals;
     }
 
     /**
      * Upcasts a record that a catch-up or retry has read. If an upcaster fails, this method returns the stored record,
      * and offering it counts as a failure of the instance's filter.
      *
-     * @return the record, or null if the queue's filter rejects its type
+     * @return the record, or null if the queue's filter rejects its type and it causes no withdrawal
      * @throws UnknownRevisionException if this process does not know the record's revision
      */
     @Nullable
     LogRecord upcast(LogRecord stored) {
-        if (!upcasters.affects(stored.event())) {
+        if (stored.withdrawn() || !upcasters.affects(stored.event())) {
             return stored;
         }
         if (!childFilter.passesType(upcasters.finalType(stored.event()))) {
-            return null;
+            return withdrawals.covers(stored) ? withdrawals.documents().withdraw(stored) : null;
         }
         try (CallWatchdog callWatchdog = CallWatchdog.unreported(platform, upcastTimeout)) {
             return upcasters.upcast(stored, callWatchdog);
@@ -195,8 +203,10 @@ final class EnqueuePlan {
             return;
         }
         long begun = calls.begun(instance, record.event());
+        LogRecord selected;
         try {
-            if (!passes(instance, record)) {
+            selected = select(instance, record);
+            if (selected == null) {
                 return;
             }
         } catch (HangIsolatingFilterInvoker.Detached detached) {
@@ -205,7 +215,7 @@ final class EnqueuePlan {
             failed(instance, record, failure, begun);
             return;
         }
-        State limitState = put(instance, record);
+        State limitState = put(instance, selected);
         if (limitState != null) {
             fallBehind(instance, record, limitState);
         }
@@ -225,8 +235,10 @@ final class EnqueuePlan {
 
     private boolean decide(CachedInstance instance, LogRecord record) {
         long begun = calls.begun(instance, record.event());
+        LogRecord selected;
         try {
-            if (!passes(instance, record)) {
+            selected = select(instance, record);
+            if (selected == null) {
                 return true;
             }
         } catch (HangIsolatingFilterInvoker.Detached detached) {
@@ -238,7 +250,7 @@ final class EnqueuePlan {
             block(block, instance, record, failure);
             return false;
         }
-        State limitState = put(instance, record);
+        State limitState = put(instance, selected);
         if (limitState == State.SATURATED) {
             instanceFilterRetrier.saturated(instance.no());
         }
@@ -254,6 +266,22 @@ final class EnqueuePlan {
                 || (!blocks.isEmpty() && blocks.containsKey(List.of(instance.no(), entity)));
     }
 
+    /** Returns what the instance receives: the record, a deletion in its place, or nothing. */
+    private @Nullable LogRecord select(CachedInstance instance, LogRecord record) throws Throwable {
+        if (!withdrawals.covers(record)) {
+            return !record.withdrawn() && passes(instance, record) ? record : null;
+        }
+        boolean holds = withdrawals.holds(instance, record);
+        if (record.withdrawn() || (holds && record.event().deleted())) {
+            return holds ? record : null;
+        }
+        // A holder is a candidate also if its declarative filter rejects the record.
+        if ((hasUpcastFailed(record) || instance.filter().passes(record.event())) && passes(instance, record)) {
+            return record;
+        }
+        return holds ? withdrawals.documents().withdraw(record) : null;
+    }
+
     private boolean passes(CachedInstance instance, LogRecord record) throws Throwable {
         if (hasUpcastFailed(record)) {
             throw Objects.requireNonNull(upcastFailures.get(record.event().id()));
@@ -264,8 +292,9 @@ final class EnqueuePlan {
             return false;
         }
         Predicate<Event> function = functionOf(instance, filterOf(record));
-        boolean passes =
-                bypasses || function == null || calls.test(instance, ChildFilter.guarded(function, event), event);
+        boolean passes = bypasses
+                || function == null
+                || calls.test(instance, skipsQueueFilter(record) ? ChildFilter.guarded(function) : function, event);
         instanceFilterRetrier.succeeded(instance.no(), record.entityNo());
         return passes;
     }
@@ -297,6 +326,7 @@ final class EnqueuePlan {
     private void block(Block block, CachedInstance instance, LogRecord record, Throwable failure) {
         blocks.put(List.of(instance.no(), record.entityNo()), block);
         tombstoneRouter.given(instance, record);
+        withdrawals.blocked(instance, record);
         recordFailure(new InstanceFilterFailure(instance, record.event(), block.attempts(), block.parked(), failure));
     }
 
@@ -311,6 +341,7 @@ final class EnqueuePlan {
         if (limitState == null) {
             items.add(item(instance, record));
             tombstoneRouter.given(instance, record);
+            withdrawals.given(instance, record);
             taken.merge(instance.no(), 1, Integer::sum);
         }
         return limitState;
@@ -325,7 +356,12 @@ final class EnqueuePlan {
     }
 
     private ChildFilter filterOf(LogRecord record) {
-        return record.event().erased() ? tombstoneRouter.queueFilter() : childFilter;
+        return skipsQueueFilter(record) ? tombstoneRouter.queueFilter() : childFilter;
+    }
+
+    /** Returns whether a record is a tombstone that the cursor passes on without the queue's filter. */
+    private boolean skipsQueueFilter(LogRecord record) {
+        return record.event().erased() || (record.event().deleted() && withdrawals.covers(record));
     }
 
     private static @Nullable Predicate<Event> functionOf(CachedInstance instance, ChildFilter queueFilter) {
@@ -339,6 +375,7 @@ final class EnqueuePlan {
     private void fallBehind(CachedInstance instance, LogRecord record, State why) {
         if (record.position() < requeuedBelow) {
             tombstoneRouter.given(instance, record);
+            withdrawals.blocked(instance, record);
             blocks.put(
                     List.of(instance.no(), record.entityNo()),
                     new Block(instance.no(), record.entityNo(), 0, false, "requeued events wait for their turn"));

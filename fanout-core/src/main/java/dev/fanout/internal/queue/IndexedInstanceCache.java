@@ -143,6 +143,11 @@ public final class IndexedInstanceCache {
         return List.copyOf(allOfTenant.getOrDefault(tenant, Set.of()));
     }
 
+    /** Returns the number of a tenant's instances. */
+    synchronized int count(String tenant) {
+        return allOfTenant.getOrDefault(tenant, Set.of()).size();
+    }
+
     /** Returns the tenant's instances whose declarative filter accepts an event. Calls no filter functions. */
     synchronized Collection<CachedInstance> matching(Event event) {
         FilterSet<CachedInstance> index = tenants.get(event.entity().tenant());

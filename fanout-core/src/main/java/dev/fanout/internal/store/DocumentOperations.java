@@ -36,4 +36,7 @@ public interface DocumentOperations {
 
     /** Cancels a requested refresh, and returns whether there was one. */
     boolean cancelRefresh(long refresh);
+
+    /** Returns the operations on documents that have left a filter. */
+    Withdrawals withdrawals();
 }

@@ -12,8 +12,14 @@ import java.time.Instant;
  * @param entityNo the entity number in the store
  * @param size the payload size in bytes, for memory budgets
  * @param event the event
+ * @param withdrawn whether the event is the deletion that replaces a document's stored event (see {@link Withdrawals})
  */
-public record LogRecord(long position, Instant committedAt, long entityNo, int size, Event event) {
+public record LogRecord(long position, Instant committedAt, long entityNo, int size, Event event, boolean withdrawn) {
+
+    /** Creates a record that is not withdrawn. */
+    public LogRecord(long position, Instant committedAt, long entityNo, int size, Event event) {
+        this(position, committedAt, entityNo, size, event, false);
+    }
 
     /**
      * Returns this record as a rebuild delivers it.
@@ -21,6 +27,6 @@ public record LogRecord(long position, Instant committedAt, long entityNo, int s
      * @return a copy whose event is marked as {@link Event#replayed()}
      */
     public LogRecord asReplayed() {
-        return new LogRecord(position, committedAt, entityNo, size, event.asReplayed());
+        return new LogRecord(position, committedAt, entityNo, size, event.asReplayed(), withdrawn);
     }
 }

@@ -73,6 +73,11 @@ public record Storage<T>(
         return Objects.requireNonNull(accessor).of(store);
     }
 
+    /** Returns the withdrawals, which only a store with documents has. */
+    public Optional<Withdrawals> withdrawals() {
+        return documents.map(DocumentOperations::withdrawals);
+    }
+
     /** Returns a store with these parts, on which a test can build an engine. */
     public Store<T> asStore() {
         return new Store<>() {

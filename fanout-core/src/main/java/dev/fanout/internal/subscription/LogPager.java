@@ -4,6 +4,7 @@ package dev.fanout.internal.subscription;
 import dev.fanout.Event;
 import dev.fanout.Settings;
 import dev.fanout.Subscriber.Gap;
+import dev.fanout.internal.log.WithdrawnEvents;
 import dev.fanout.internal.runtime.SanitizingLogger;
 import dev.fanout.internal.store.Layout.PartitionSet;
 import dev.fanout.internal.store.Log.Snapshot;
@@ -111,7 +112,12 @@ final class LogPager {
     /** Returns null if the result is too large to read. */
     private @Nullable List<LogRecord> query(StreamPartition at, long from, int limit, long bytes) {
         try {
-            return store.log().read(at, from, limit, bytes, Duration.ZERO).records();
+            return new WithdrawnEvents(store)
+                    .ofStream(
+                            at.stream(),
+                            store.log()
+                                    .read(at, from, limit, bytes, Duration.ZERO)
+                                    .records());
         } catch (UnreadableException tooLarge) {
             return null;
         }

@@ -64,10 +64,17 @@ public record ChildFilter(
     }
 
     /** Returns the function to call for an event: for one that an erasure has changed, one that rejects instead of throwing. */
-    public static Predicate<Event> guarded(Predicate<Event> function, Event event) {
-        if (!Erasures.covers(event)) {
-            return function;
-        }
+    private static Predicate<Event> guarded(Predicate<Event> function, Event event) {
+        return Erasures.covers(event) ? guarded(function) : function;
+    }
+
+    /** Returns this filter for a tombstone: its function rejects instead of throwing. */
+    public ChildFilter guarded() {
+        return function == null ? this : new ChildFilter(declarative, guarded(function), misspellings);
+    }
+
+    /** Returns a function that rejects a tombstone for which the given one throws. */
+    public static Predicate<Event> guarded(Predicate<Event> function) {
         return tombstone -> {
             try {
                 return function.test(tombstone);

@@ -256,6 +256,7 @@ class ProjectionInvokerTest {
                         Upcasters.NONE,
                         false,
                         null,
+                        null,
                         RejectionGuard.NONE,
                         new TimeSlice(platform, () -> true, TimeSlice.LENGTH))
                 .filter(page, settled, Set.of());

@@ -67,7 +67,7 @@ class AdviceTest {
     }
 
     @Test
-    void a_filtered_child_and_a_query_that_reads_the_clock_fail_no_probe() {
+    void a_query_that_reads_the_clock_fails_no_probe() {
         database.execute("create table product (id text primary key, since timestamptz default now())");
         DocumentStream documents = Documents.of("product")
                 .query(
@@ -83,10 +83,10 @@ class AdviceTest {
                 .build();
         documents.open(node);
         node.start();
-        awaitKinds(List.of("document_filter", "document_clock"));
+        awaitKinds(List.of("document_clock"));
 
         assertProbesPass(0);
-        assertThat(run("status").out()).startsWith("WARNING: ").contains("newsletter", "now");
+        assertThat(run("status").out()).startsWith("WARNING: ").contains("now");
         run("status --strict").exits(1);
         run("doctor --strict").exits(1);
     }

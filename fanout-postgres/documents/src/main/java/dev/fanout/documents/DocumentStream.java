@@ -266,7 +266,8 @@ public final class DocumentStream {
      * @param id the document's {@linkplain Documents#id id}
      * @param timeout the maximum time to wait, while the database responds
      * @return the result; {@code PARKED} also if the document or a refresh is failing, a refresh is held, or the
-     *     triggers or the definition are not in order; {@code FILTERED} also if the document never existed
+     *     triggers or the definition are not in order; {@code FILTERED} also if the document never existed. A
+     *     document that has left the child's filter is {@code APPLIED} once the child has applied its deletion
      * @throws IllegalArgumentException if the child does not read these documents
      * @throws StoreUnavailableException if the database is unreachable
      */

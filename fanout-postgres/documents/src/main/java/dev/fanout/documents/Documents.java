@@ -65,6 +65,9 @@ import org.jspecify.annotations.Nullable;
  * <p>A document is an entity whose type is the definition's name. Each event has the type {@code <name>.saved} and the
  * whole document as its payload, or is a tombstone of type {@code <name>.deleted}.
  *
+ * <p>A child or queue instance with a filter mirrors the documents that match. If it has received a document, and the filter
+ * rejects a later event of it, it receives such a tombstone with that event's version instead. {@link #partialChildren} do not.
+ *
  * <h2>What fanout can derive</h2>
  *
  * <p>These rules concern only the id and the conditions that tie a table to it, not other filters or the document's
@@ -199,7 +202,8 @@ public final class Documents {
 
     /**
      * Loads the documents in Java. fanout cannot see what a loader reads, so it watches {@linkplain #columns all
-     * columns}, and notices changed code only by a new {@linkplain #revision revision}.
+     * columns}, and notices changed code only by a new {@linkplain #revision revision}. The {@linkplain #sweepBudget sweep} calls
+     * the loader continuously, and finds the changes in tables that you have not declared.
      *
      * @param ids a SELECT of all documents, with the column {@code id} and optionally {@code tenant}
      * @param loader builds the documents whose ids the query returns
@@ -310,7 +314,8 @@ public final class Documents {
 
     /**
      * Names children that need not mirror the documents, such as one that only sends notifications. fanout does not backfill
-     * them, and does not warn that they lack earlier documents or that their filter can reject updates and deletions.
+     * them, and does not warn that they lack earlier documents. They receive only what their filter accepts, and no deletion
+     * when a document leaves it.
      *
      * @param children children of the documents' stream, or of a stream below it, in any process
      * @return the definition
@@ -417,9 +422,10 @@ public final class Documents {
 
     /**
      * Sets the share of one connection's time for the sweep, which continuously compares the documents with the tables, and
-     * repairs and reports what no trigger or event has recorded.
+     * repairs and reports what no trigger or event has recorded. It calls a {@linkplain #loader loader} for all documents, pass
+     * after pass, so turn it off if those calls cost money.
      *
-     * @param share 0 to 1, where 0 turns the sweep off; the default is 0.02, and 0 for a {@linkplain #loader loader}
+     * @param share 0 to 1, where 0 turns the sweep off; the default is 0.02
      * @return the definition
      * @throws IllegalArgumentException if the share is out of range
      */

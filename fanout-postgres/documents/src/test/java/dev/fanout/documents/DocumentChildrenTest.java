@@ -8,7 +8,6 @@ import dev.fanout.ChildSpec;
 import dev.fanout.Event;
 import dev.fanout.Fanout;
 import dev.fanout.FanoutBuilder;
-import dev.fanout.Filter;
 import dev.fanout.Outcome;
 import dev.fanout.Projection;
 import dev.fanout.internal.bridge.EngineAccess;
@@ -24,7 +23,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Adds children to a stream that already has documents, and filters them. */
+/** Adds children to a stream that already has documents. */
 @FanoutTest
 @Tag("long")
 class DocumentChildrenTest {
@@ -207,25 +206,6 @@ class DocumentChildrenTest {
 
             node.fanout.rebuilds().start("sink");
             Node.eventually(() -> assertThat(sink.ids).hasSize(DOCUMENTS));
-        }
-    }
-
-    @Test
-    void filters_that_can_leave_a_stale_document_are_reported() {
-        try (Node node = start(ITEMS.partialChildren("accepted"), b -> b.filter("any", event -> true))) {
-            List.of(
-                            child("payload")
-                                    .filter(Filter.anyType()
-                                            .where("payload.name")
-                                            .exists()),
-                            child("function").filter("any"),
-                            child("both").filter(Filter.type("item.*")).filter("any"),
-                            child("saved").filter(Filter.type("item.saved")),
-                            child("accepted").filter(Filter.type("item.saved")),
-                            child("deleted").filter(Filter.type("item.deleted")),
-                            child("all").filter(Filter.type("item.*")))
-                    .forEach(child -> node.fanout.children().attach(child.projection(new Sink())));
-            assertThat(reported(node, "document_filter")).isEqualTo("both, function, payload, saved");
         }
     }
 

@@ -1,2 +1,2 @@
--- Parameters: 1 definition · 2 fingerprint
-insert into ${schema}.document_definition (name, fingerprint) values (?, ?) on conflict (name) do nothing
+-- Parameters: 1 definition · 2 fingerprint · 3 partial children
+insert into ${schema}.document_definition (name, fingerprint, partial_children) values (?, ?, ?::text[]) on conflict (name) do nothing

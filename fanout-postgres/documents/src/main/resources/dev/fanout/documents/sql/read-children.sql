@@ -10,7 +10,7 @@ tree (no, target, path) as (
     union all
     select a.no, a.target, t.path || a.no from tree t join ${schema}.attachment a on a.stream = t.target and a.detached_at is null
 )
-select a.no, a.child, a.epoch, a.declared ->> 'filter' as filter,
+select a.no, a.child, a.epoch,
        case when l.late_at > coalesce(a.start_accepted_at, '-infinity') then l.late_at::text end as late_at,
        exists (select from ${schema}.rebuild b where b.child = a.child and b.ended_at is null) as rebuilding,
        exists (select from ${schema}.rebuild b where b.attachment = a.no and b.state <> 'DONE') as incomplete,

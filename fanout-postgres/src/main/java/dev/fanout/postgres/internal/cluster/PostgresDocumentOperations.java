@@ -8,6 +8,7 @@ import dev.fanout.internal.store.DocumentFailure;
 import dev.fanout.internal.store.DocumentOperations;
 import dev.fanout.internal.store.DocumentWatch;
 import dev.fanout.internal.store.History;
+import dev.fanout.internal.store.Withdrawals;
 import dev.fanout.postgres.internal.jdbc.EventRowMapper;
 import dev.fanout.postgres.internal.jdbc.MultiResults;
 import dev.fanout.postgres.internal.jdbc.Parameters;
@@ -26,9 +27,16 @@ import org.jspecify.annotations.Nullable;
 public final class PostgresDocumentOperations implements DocumentOperations {
 
     private final StoreContext storeContext;
+    private final Withdrawals withdrawals;
 
     public PostgresDocumentOperations(StoreContext storeContext) {
         this.storeContext = storeContext;
+        this.withdrawals = new PostgresWithdrawals(storeContext);
+    }
+
+    @Override
+    public Withdrawals withdrawals() {
+        return withdrawals;
     }
 
     @FunctionalInterface

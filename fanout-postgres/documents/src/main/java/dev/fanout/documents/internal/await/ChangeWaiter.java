@@ -160,8 +160,14 @@ public final class ChangeWaiter {
             return Applied.FILTERED;
         }
         Appended.Id event = new Appended.Id(newest.get(0).id(), newest.get(0).version());
-        return fanout.awaitApplied(
-                path.get(path.size() - 1), new Appended(entity, List.of(event), Set.of(context.name()), false), left());
+        String child = path.get(path.size() - 1);
+        Appended appended = new Appended(entity, List.of(event), Set.of(context.name()), false);
+        Applied applied = fanout.awaitApplied(child, appended, left());
+        if (applied != Applied.FILTERED || context.definition().partialChildren.contains(child)) {
+            return applied;
+        }
+        // The child receives a deletion if it holds the document. Only its cursor decides that.
+        return awaitPath() ? fanout.awaitApplied(child, appended, left()) : Applied.TIMED_OUT;
     }
 
     /** A forwarded document passes the outbox again, so each child on the path needs its own lane first. */

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.documents.internal.children;
 
-import dev.fanout.Filter;
 import dev.fanout.documents.internal.runtime.OpenDefinition;
 import dev.fanout.internal.store.AttachmentEpochs;
 import java.sql.ResultSet;
@@ -12,7 +11,6 @@ import org.jspecify.annotations.Nullable;
 /**
  * The stored state of a child that receives documents, whichever process declares it.
  *
- * @param filter JSON: a declarative filter, a function's name, or an array of both
  * @param lateAt the time before which the child has missed events, or null if it has missed none
  * @param incomplete whether the rebuild that created this attachment is running or was cancelled
  * @param running whether a started node declares the child, and it is not paused
@@ -23,7 +21,6 @@ record AttachedChild(
         int attachment,
         String name,
         String epoch,
-        @Nullable String filter,
         @Nullable String lateAt,
         boolean rebuilding,
         boolean incomplete,
@@ -49,7 +46,6 @@ record AttachedChild(
                 row.getInt("no"),
                 row.getString("child"),
                 row.getString("epoch"),
-                row.getString("filter"),
                 row.getString("late_at"),
                 row.getBoolean("rebuilding"),
                 row.getBoolean("incomplete"),
@@ -66,19 +62,5 @@ record AttachedChild(
 
     boolean awaitsBackfill() {
         return needsBackfill || (incomplete && AttachmentEpochs.isBackfill(epoch));
-    }
-
-    /** Returns whether the filter can pass a document, and then reject its update or its tombstone. */
-    boolean canKeepStaleDocuments(String definition) {
-        if (filter == null) {
-            return false;
-        }
-        try {
-            Filter parsed = Filter.parse(filter);
-            return parsed.passesType(definition + ".saved")
-                    && (!parsed.conditions().isEmpty() || !parsed.passesType(definition + ".deleted"));
-        } catch (IllegalArgumentException functionOrLaterSyntax) {
-            return true;
-        }
     }
 }

@@ -9,13 +9,10 @@ import dev.fanout.internal.bridge.EngineAccess;
 import dev.fanout.internal.problem.ProblemKind;
 import dev.fanout.internal.problem.RemedyText;
 import java.util.List;
-import java.util.Optional;
-import java.util.function.Predicate;
-import java.util.stream.Stream;
 
 /**
- * Backfills the new self-gated children of a documents stream, and reports other children that lack documents or can keep
- * stale ones. A backfill is a rebuild that skips {@code reset()}. It replaces the attachment that called for it, so it starts
+ * Backfills the new self-gated children of a documents stream, and reports other children that lack documents.
+ * A backfill is a rebuild that skips {@code reset()}. It replaces the attachment that called for it, so it starts
  * once, and the engine resumes it after a crash.
  */
 public final class ChildMonitor {
@@ -68,26 +65,11 @@ public final class ChildMonitor {
     }
 
     private List<Status.Problem> findWarnings(List<AttachedChild> children) {
-        Optional<Status.Problem> late = names(children, this::lacksDocuments)
-                .map(names -> warning(
-                        ProblemKind.DOCUMENT_CHILD,
-                        "children have not received the documents from before they, or a child upstream, were attached: ",
-                        names,
-                        "Run "
-                                + list(names.stream()
-                                        .map(name -> "`fanout rebuild " + name + "`")
-                                        .toList())
-                                + ". If that is refused, as for a queue, call republish(), which"
-                                + " sends all documents to every child again."));
-        Optional<Status.Problem> filtered = names(children, child -> child.canKeepStaleDocuments(context.name()))
-                .map(names -> warning(
-                        ProblemKind.DOCUMENT_FILTER,
-                        "children have a filter that can reject a document's update or deletion, which leaves the old document"
-                                + " in their stores: ",
-                        names,
-                        "Remove the filter and rebuild the store. Put the condition into the query, or let the projection"
-                                + " delete a document that does not match."));
-        return Stream.concat(late.stream(), filtered.stream()).toList();
+        List<String> late = children.stream()
+                .filter(this::lacksDocuments)
+                .map(AttachedChild::name)
+                .toList();
+        return late.isEmpty() ? List.of() : List.of(warning(late));
     }
 
     private boolean lacksDocuments(AttachedChild child) {
@@ -102,24 +84,24 @@ public final class ChildMonitor {
                         .get(0);
     }
 
-    private static Optional<List<String>> names(List<AttachedChild> children, Predicate<AttachedChild> affected) {
-        List<String> names =
-                children.stream().filter(affected).map(AttachedChild::name).toList();
-        return names.isEmpty() ? Optional.empty() : Optional.of(names);
-    }
-
     private static String list(List<String> items) {
         return items.size() > MAX_NAMES
                 ? String.join(", ", items.subList(0, MAX_NAMES)) + " and " + (items.size() - MAX_NAMES) + " more"
                 : String.join(", ", items);
     }
 
-    private Status.Problem warning(ProblemKind kind, String cause, List<String> names, String remedy) {
+    private Status.Problem warning(List<String> names) {
         List<String> shown = names.stream().limit(MAX_NAMES).toList();
-        return kind.problem(
+        return ProblemKind.DOCUMENT_CHILD.problem(
                 context.name(),
-                cause + list(names),
-                remedy + " To accept this, add `partialChildren(\"" + String.join("\", \"", shown)
+                "children have not received the documents from before they, or a child upstream, were attached: "
+                        + list(names),
+                "Run "
+                        + list(names.stream()
+                                .map(name -> "`fanout rebuild " + name + "`")
+                                .toList())
+                        + ". If that is refused, as for a queue, call republish(), which sends all documents to every child again."
+                        + " To accept this, add `partialChildren(\"" + String.join("\", \"", shown)
                         + "\")` to the definition (in Spring Boot, add " + String.join(",", shown) + " to "
                         + RemedyText.property("fanout.documents", context.name()) + ".partial-children).");
     }

@@ -182,6 +182,7 @@ public final class DefinitionMonitor {
     private Optional<Probe> reconcile(Connection tx, AnalyzedDefinition plan) throws SQLException {
         Savepoint start = tx.setSavepoint();
         register(tx, plan, context.definition().resolverChild());
+        context.storePartialChildren(tx);
         storeSources(tx, plan.triggers());
         storeWatches(tx, plan);
         List<Status.Problem> warnings = new ArrayList<>(plan.warnings());

@@ -260,13 +260,18 @@ public final class OpenDefinition {
             return;
         }
         if (previous.fingerprint() == null) {
-            Sql.run(tx, sql.get("insert-definition"), name(), fingerprint);
+            Sql.run(tx, sql.get("insert-definition"), name(), fingerprint, definition.partialChildren);
             lock(tx, current);
         } else if (previous.sameDeclaration()) {
             requireSameKey(tx, current.source());
         } else {
             Sql.run(tx, sql.get("replace-fingerprint"), fingerprint, declaration + fingerprint, name());
         }
+    }
+
+    /** Stores the partial children for the processes that run a child without this definition. */
+    public void storePartialChildren(Connection tx) throws SQLException {
+        Sql.run(tx, sql.get("store-partial-children"), definition.partialChildren, name(), definition.partialChildren);
     }
 
     /** A plan from before a migration still loads the right documents, unless their id or tenant has changed. */

@@ -32,7 +32,7 @@ final class StartupChecks {
         context.call(tx -> {
             checkStreams(tx);
             checkDuplicates(tx);
-            declineBackfills(tx);
+            declarePartialChildren(tx);
             return true;
         });
         context.access().requireIfNew(plan);
@@ -66,10 +66,11 @@ final class StartupChecks {
         }
     }
 
-    private void declineBackfills(Connection tx) throws SQLException {
-        if (!definition.partialChildren.isEmpty()
-                && Sql.query(tx, sql.get("can-decline-backfill"), row -> row.getBoolean(1))
-                        .get(0)) {
+    /** MUST precede the start, so that no child is backfilled or passes a document under an outdated list. */
+    private void declarePartialChildren(Connection tx) throws SQLException {
+        if (Sql.query(tx, sql.get("can-decline-backfill"), row -> row.getBoolean(1))
+                .get(0)) {
+            context.storePartialChildren(tx);
             Sql.run(tx, sql.get("decline-backfill"), definition.partialChildren);
         }
     }
