@@ -337,10 +337,6 @@ public enum ProblemKind {
     DOCUMENT_CHILD(Rule.ADVICE_AS_ERROR, """
             A child [lacks the documents](documents.md#add-or-filter-a-child) from before it was attached.
             Remedy: Rebuild it, call `republish()`, or name it in `partialChildren`."""),
-    DOCUMENT_FILTER(Rule.ADVICE, """
-            A store can keep a stale document, because the child's filter can reject its update or deletion.
-            Remedy: Move the condition into the query or the projection and rebuild, or name the child in
-            `partialChildren`."""),
     DOCUMENT_ORPHANED(Rule.RUNTIME_WARNING, """
             Triggers have recorded changes for over a minute, and `NAME.resolver` is not attached.
             Remedy: Start an application that declares the documents. If they were removed, drop their trigger
