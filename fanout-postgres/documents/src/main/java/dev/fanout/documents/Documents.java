@@ -431,7 +431,7 @@ public final class Documents {
      */
     public Documents sweepBudget(double share) {
         require(share >= 0 && share <= 1, "sweepBudget " + share + "; use 0 to 1");
-        return with(copy -> copy.declaredSweepBudget = share);
+        return with(copy -> copy.sweepBudget = share);
     }
 
     /**

@@ -5,8 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.fanout.Append;
 import dev.fanout.EntityRef;
+import dev.fanout.Fanout;
+import dev.fanout.FanoutBuilder;
 import dev.fanout.Settings;
 import dev.fanout.WakeMode;
+import dev.fanout.documents.internal.sql.Sql;
+import dev.fanout.postgres.PostgresStore;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
 import java.sql.Connection;
@@ -14,7 +18,9 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.ToLongBiFunction;
 import java.util.stream.Collectors;
 import org.awaitility.Awaitility;
@@ -57,6 +63,41 @@ class SweepTest {
             database.execute("update fanout.document_sweep set drift_at = drift_at - interval '10 minutes'");
             assertThat(problems(node)).isEmpty();
         }
+    }
+
+    @Test
+    void a_loader_is_swept_by_default_unless_its_budget_is_0() {
+        database.execute("create table label (name text); insert into label values ('old')");
+        AtomicInteger paidCalls = new AtomicInteger();
+        Documents paid = labelled("paid", paidCalls).sweepBudget(0);
+        FanoutBuilder<Connection> builder = Fanout.builder(PostgresStore.of(database.pool(4)));
+        DocumentStream unswept = paid.declare(builder);
+        try (Fanout<Connection> other = builder.build();
+                Node node = new Node(database.pool(6), labelled("item", new AtomicInteger())).settled()) {
+            unswept.open(other);
+            other.start();
+            Node.eventually(() -> assertThat(unswept.state().backfilled()).isTrue());
+            int backfill = paidCalls.get();
+
+            database.execute("update label set name = 'new'");
+
+            Node.eventually(() -> assertThat(Node.stored(database)).isEqualTo(Map.of("1", "\"new\"")));
+            assertThat(problems(node)).contains("document_drift");
+            assertThat(paidCalls).hasValue(backfill);
+        }
+    }
+
+    /** Returns a loader that reads a table which it does not declare. */
+    private static Documents labelled(String name, AtomicInteger calls) {
+        return Documents.of(name)
+                .loader("select id from item where id = 1", (ids, tx) -> {
+                    calls.incrementAndGet();
+                    return Map.of(
+                            "1",
+                            Sql.texts(tx, "select to_jsonb(name) from label").get(0));
+                })
+                .table("item", "id")
+                .installTriggers();
     }
 
     @Test

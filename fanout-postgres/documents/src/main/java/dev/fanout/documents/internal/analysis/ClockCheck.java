@@ -50,15 +50,14 @@ public record ClockCheck(boolean readsClock, boolean isVolatile) {
         if (!readsClock || definition.unwatched.contains(CLOCK)) {
             return others;
         }
-        boolean swept = definition.sweepBudget() > 0;
         List<Status.Problem> warnings = new ArrayList<>(others);
         warnings.add(ProblemKind.DOCUMENT_CLOCK.problem(
                 definition.name,
                 "Documents " + definition.name
                         + ": the query reads the clock. Only the sweep updates a document as time passes"
-                        + (swept ? "." : ", and it is turned off."),
+                        + (definition.sweepBudget > 0 ? "." : ", and it is turned off."),
                 "Put the timestamp into the document, and compare it when you read. To accept the delay, "
-                        + (swept ? "" : "set a sweepBudget and ") + "add \"now\" to unwatched(..)."));
+                        + "add \"now\" to unwatched(..)."));
         return warnings;
     }
 }

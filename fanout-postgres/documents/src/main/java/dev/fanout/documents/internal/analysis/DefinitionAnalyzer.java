@@ -589,7 +589,7 @@ public final class DefinitionAnalyzer {
                         + TreeFormat.NEWEST_VERSION
                         + ". An unchanged definition keeps its stored lookups, and a changed one"
                         + " gets lookups that may be incomplete. Only the sweep checks them"
-                        + (definition.sweepBudget() > 0 ? "" : ", and it is turned off")
+                        + (definition.sweepBudget > 0 ? "" : ", and it is turned off")
                         + (refreshing.isEmpty()
                                 ? ""
                                 : ". Each change to " + oneLine(refreshing) + " refreshes all documents"),

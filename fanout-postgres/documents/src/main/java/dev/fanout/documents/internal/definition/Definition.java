@@ -65,8 +65,8 @@ public final class Definition {
     public int refreshRate = Integer.MAX_VALUE;
     public double deletionLimit = 0.1;
 
-    @Nullable
-    public Double declaredSweepBudget;
+    /** The share of one connection's time that the sweep may use. */
+    public double sweepBudget = 0.02;
 
     public UnaryOperator<StreamSpec> stream = UnaryOperator.identity();
 
@@ -94,17 +94,9 @@ public final class Definition {
         copy.stepTime = stepTime;
         copy.refreshRate = refreshRate;
         copy.deletionLimit = deletionLimit;
-        copy.declaredSweepBudget = declaredSweepBudget;
+        copy.sweepBudget = sweepBudget;
         copy.stream = stream;
         return copy;
-    }
-
-    /** Returns the share of one connection's time that the sweep may use. A call of a loader may cost money. */
-    public double sweepBudget() {
-        if (declaredSweepBudget != null) {
-            return declaredSweepBudget;
-        }
-        return loader == null ? 0.02 : 0;
     }
 
     public String changesStream() {

@@ -289,7 +289,7 @@ public final class DefinitionMonitor {
 
     private void storeWarnings(Connection tx, List<Status.Problem> found) throws SQLException {
         List<Status.Problem> all = new ArrayList<>(found);
-        if (context.definition().sweepBudget() > 0) {
+        if (context.definition().sweepBudget > 0) {
             all.addAll(readProblems(tx, sql.call("sweep/read-warnings")));
         }
         all.addAll(children.warnings());

@@ -40,13 +40,13 @@ public final class Sweeper {
     /** Runs one step, and returns the time until the next. The first call only waits, so that it does not slow the start. */
     public synchronized Duration step() {
         Definition definition = context.definition();
-        if (definition.sweepBudget() == 0) {
+        if (definition.sweepBudget == 0) {
             return Duration.ofDays(1);
         }
         work = 0;
         Next next = Next.NEXT_INTERVAL;
         if (budget == null) {
-            budget = new SweepBudget(definition.sweepBudget(), definition.pageSize, System.nanoTime());
+            budget = new SweepBudget(definition.sweepBudget, definition.pageSize, System.nanoTime());
         } else {
             next = attempt(budget);
         }

@@ -3,10 +3,8 @@ package dev.fanout.documents.internal.sweep;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.fanout.documents.internal.definition.Definition;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 class SweepBudgetTest {
@@ -30,13 +28,5 @@ class SweepBudgetTest {
             assertThat((double) busy / (double) now).isBetween(0.019, 0.021);
             assertThat(batches).isLessThan(185);
         }
-    }
-
-    @Test
-    void a_loader_must_opt_in() {
-        Definition definition = new Definition("item");
-        assertThat(definition.sweepBudget()).isEqualTo(0.02);
-        definition.loader = (ids, tx) -> Map.of();
-        assertThat(definition.sweepBudget()).isZero();
     }
 }
