@@ -154,7 +154,7 @@ public record FanoutProperties(
      * @param query Query to use instead of a view.
      * @param tables Tables to watch in addition to those derived from the view or query.
      * @param idColumns Columns of the view or query that identify a document.
-     * @param partialChildren Children that need not mirror the documents, and get no backfill and no warning.
+     * @param partialChildren Children that need not mirror the documents, and get no backfill, no warning and only what their filter accepts.
      * @param unwatched Tables that never change, and functions that read only watched tables.
      * @param refreshAllOn Tables whose changes refresh all documents.
      * @param installTriggers Whether to install missing and outdated triggers at startup.
