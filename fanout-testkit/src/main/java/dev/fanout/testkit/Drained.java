@@ -74,8 +74,8 @@ public final class Drained {
      * @param fanout an engine on PostgreSQL, whose role may truncate fanout's tables
      * @param others the other engines on the same database and schema
      * @throws IllegalArgumentException if an engine is not on PostgreSQL
-     * @throws IllegalStateException if a handler or an open transaction blocks the reset for 30 seconds, or the cleaner throws a
-     *     checked exception
+     * @throws IllegalStateException if a node of another process is alive in the schema, a handler or an open transaction blocks
+     *     the reset for 30 seconds, or the cleaner throws a checked exception
      */
     public static void reset(Executable cleaner, Fanout<?> fanout, Fanout<?>... others) {
         List<Fanout<?>> engines = new ArrayList<>(List.of(others));

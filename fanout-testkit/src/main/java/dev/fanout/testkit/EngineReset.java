@@ -34,6 +34,7 @@ final class EngineReset {
         // The others recover when they start.
         List<Fanout<?>> active = new ArrayList<>(all.subList(0, 1));
         try {
+            OtherProcesses.requireNone(all.get(0));
             for (Fanout<?> fanout : all) {
                 int before = restarts.size();
                 stop(fanout, restarts);
@@ -110,7 +111,7 @@ final class EngineReset {
         }
     }
 
-    private static PreparedStatement prepare(Fanout<?> fanout, Object tx, String name) throws SQLException {
+    static PreparedStatement prepare(Fanout<?> fanout, Object tx, String name) throws SQLException {
         String schema = schema(fanout).name();
         return ((Connection) tx).prepareStatement(Sql.named(name, "schema", schema));
     }

@@ -17,6 +17,8 @@ import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.OffsetDateTime;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -42,6 +44,8 @@ import java.util.concurrent.ConcurrentHashMap;
  * <p>No clocks are compared: nodes detect a dead peer by observing its heartbeat counter.
  */
 public final class PostgresLeases implements Leases, AutoCloseable {
+
+    private static final Set<Instant> JOINED_HERE = ConcurrentHashMap.newKeySet();
 
     private final StoreContext storeContext;
     private final PooledConnectionRunner connectionRunner;
@@ -72,9 +76,18 @@ public final class PostgresLeases implements Leases, AutoCloseable {
                 statement.setLong(2, leaseLength.toMillis());
                 statement.setArray(3, names);
                 statement.setInt(4, KnownMigrations.latest());
-                return firstLong(statement.executeQuery()).orElseThrow();
+                try (ResultSet row = statement.executeQuery()) {
+                    row.next();
+                    JOINED_HERE.add(row.getObject(2, OffsetDateTime.class).toInstant());
+                    return row.getLong(1);
+                }
             }
         });
+    }
+
+    /** Returns whether a node belongs to this process. Its time of joining identifies it, because numbers repeat between databases. */
+    public static boolean isOfThisProcess(Instant joinedAt) {
+        return JOINED_HERE.contains(joinedAt);
     }
 
     @Override

@@ -112,7 +112,8 @@ public final class FanoutTester {
      * documents again. See {@link Drained#reset(Executable, Fanout, Fanout...)}.
      *
      * @param cleaner empties the application's tables and stores while no handler runs; it may empty fanout's tables too
-     * @throws IllegalStateException if the calling thread is in a transaction, or a handler or another transaction blocks the reset
+     * @throws IllegalStateException if the calling thread is in a transaction, a node of another process is alive in the schema,
+     *     or a handler or another transaction blocks the reset
      */
     public void reset(Executable cleaner) {
         if (TransactionSynchronizationManager.isActualTransactionActive()) {
