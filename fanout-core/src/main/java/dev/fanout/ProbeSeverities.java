@@ -20,6 +20,7 @@ final class ProbeSeverities {
             "events_not_routed",
             "timer_refused",
             "document_child",
+            "foreign_store",
             "foreign_version");
     private static final Set<String> REPORTED_ERRORS = Set.of("audit_failing", "audit_stopped", "audit_overdue");
     private static final Set<String> FOUND_WARNINGS = Set.of(

@@ -148,6 +148,13 @@ public enum ProblemKind {
             The store ignores new events, because it holds [higher versions from another
             database](rebuild.md#detect-versions-from-another-database), as after a staging reset.
             Remedy: Check that nothing else feeds the store, then run `fanout rebuild CHILD`."""),
+    FOREIGN_STORE(Rule.ERROR_BUT_HEALTHY, """
+            The child writes nothing and keeps its position, because [another database
+            owns](opensearch.md#environments-and-tests) its index or its keys in Redis. Or several databases wrote there before
+            the upgrade, and all still do.
+            Remedy: Give each environment its own store, as with `fanout.index-prefix`. If this database has replaced the
+            owner, run `fanout upgraded` or `fanout restored`. To replace the store's content too, run `fanout rebuild CHILD
+            --force`. Shards and databases per tenant declare `shared()`."""),
     STORE_UNCHECKED(Rule.RUNTIME_WARNING, """
             `storeId()` fails, so fanout cannot tell whether the store was emptied.
             Remedy: Check the connection to the store, and the account's permissions."""),
@@ -348,11 +355,6 @@ public enum ProblemKind {
             A search index keeps its old mapping and settings, although the sink declares others.
             Remedy: If the server refuses them, correct them. Then run [`fanout rebuild CHILD
             --beside`](opensearch.md#rebuild-and-verify)."""),
-    FOREIGN_INDEX(Rule.ADVICE, """
-            Another database or a test [created the search index, or writes to it](opensearch.md#environments-and-tests).
-            That is normal for shards, and after you move or recreate the database.
-            Remedy: Give each environment its own `fanout.index-prefix`. If the index belongs to this database alone, run
-            `fanout rebuild CHILD --beside --force`."""),
     METADATA_SEARCHED(Rule.ADVICE, """
             A search that names no field also matches the entity type and the tenant in the field `fanout`.
             Remedy: Run `fanout rebuild CHILD --beside`, or [set the default fields](opensearch.md#search-without-fields)."""),
@@ -446,8 +448,7 @@ public enum ProblemKind {
             RETENTION_NEAR);
 
     /** The kinds that a search sink reports for its serving index. A rebuild ends them. */
-    public static final Set<ProblemKind> OF_INDEX =
-            Set.of(MAPPING_CHANGED, FOREIGN_INDEX, METADATA_SEARCHED, KEYWORDS_SEARCHED);
+    public static final Set<ProblemKind> OF_INDEX = Set.of(MAPPING_CHANGED, METADATA_SEARCHED, KEYWORDS_SEARCHED);
 
     private final String id = name().toLowerCase(Locale.ROOT);
     private final Rule rule;

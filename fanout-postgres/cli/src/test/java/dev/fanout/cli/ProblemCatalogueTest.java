@@ -39,7 +39,7 @@ class ProblemCatalogueTest {
         String counted = """
                 no_nodes dead_node relay_stuck relay_late listen_down unowned store_down stuck late paused throttled
                 parked_events order_not_strict retention_near log_held history_held erasure_unhandled lost_records needs_rebuild late_start
-                tables_emptied data_lost store_emptied foreign_version store_unchecked rebuilding rebuild_failing
+                tables_emptied data_lost store_emptied foreign_version foreign_store store_unchecked rebuilding rebuild_failing
                 backfill_waiting rebuild_stalled rebuild_incomplete switch_blocked dead_queue_items unconsumed_queue queue_items_stalled
                 queue_instances_failing queue_handler_hanging queue_filter_failing queue_lost_records ignored_tenant items_skipped
                 timer_refused timer_skipped timers_overdue subscription_stale subscriber_slow subscriber_failing
