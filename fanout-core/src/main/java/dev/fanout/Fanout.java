@@ -743,6 +743,9 @@ public final class Fanout<T> implements AutoCloseable {
      * <p>Marks every child with an external store as needing a rebuild, because that store may hold lost events. Also
      * raises {@link Event#gateVersion()}, so that new events overwrite the lost ones.
      *
+     * <p>Each OpenSearch and Redis sink then takes its store over from another database, once, and empties nothing. So do not
+     * call this on a copy whose sinks still have the original's settings.
+     *
      * @throws StoreUnavailableException if the database is unreachable
      */
     public void restored() {
@@ -757,6 +760,8 @@ public final class Fanout<T> implements AutoCloseable {
      *
      * <p>A child stays marked if it has another cause, if it was being rebuilt, if fanout has found that commits were
      * lost, or if an operator has since called {@link #restored()} or accepted the loss.
+     *
+     * <p>Also lets each OpenSearch and Redis sink take its store over, as {@link #restored()} does.
      *
      * @return the sorted names of the children whose problem {@code needs_rebuild} has ended
      * @throws StoreUnavailableException if the database is unreachable

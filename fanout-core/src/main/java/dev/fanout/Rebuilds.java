@@ -45,7 +45,10 @@ public interface Rebuilds<T> {
         SIDE_EFFECTS,
         /** Rebuilds although history that the child would need was pruned. */
         INCOMPLETE,
-        /** Rebuilds although that deletes a search index that another database created or writes to. */
+        /**
+         * Takes over the store of an OpenSearch or Redis sink that another database owns or writes to, and deletes that
+         * database's data. A drill takes nothing over.
+         */
         FORCE
     }
 

@@ -72,6 +72,7 @@ public final class DefaultRebuilds<T> implements Rebuilds<T> {
         var planner = new RebuildPlanner<>(
                 store, engine.engineConfig(), engine.services().childRegistry());
         store.history().begin(planner.order(child, how));
+        planner.permitTakeover(child, how);
         planner.expectOrder(child);
         engine.changed();
         return store.history().latest(child).orElseThrow();

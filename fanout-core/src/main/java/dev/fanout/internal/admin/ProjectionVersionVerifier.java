@@ -10,6 +10,7 @@ import dev.fanout.Verified;
 import dev.fanout.Verified.Kind;
 import dev.fanout.Verified.Mismatch;
 import dev.fanout.internal.log.WithdrawnEvents;
+import dev.fanout.internal.bridge.ManagedStore;
 import dev.fanout.internal.store.Attachments.Holding;
 import dev.fanout.internal.store.Attachments.Stored;
 import dev.fanout.internal.store.Cursors.Gate;
@@ -198,6 +199,10 @@ final class ProjectionVersionVerifier {
     /** Removes an excess or newer entry first, because the derived store would reject an older version. */
     void repair(Mismatch mismatch, Upcasters upcasters) throws Exception {
         EntityRef entity = mismatch.entity();
+        Optional<String> refusal = ManagedStore.refusal(inventory, store, child.declared());
+        if (refusal.isPresent()) {
+            throw new FanoutException(entity + " was not repaired: " + refusal.get());
+        }
         if (mismatch.kind() == Kind.EXCESS || mismatch.kind() == Kind.AHEAD) {
             inventory.remove(entity);
         }

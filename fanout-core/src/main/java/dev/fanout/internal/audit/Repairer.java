@@ -9,6 +9,7 @@ import dev.fanout.EntityRef;
 import dev.fanout.Event;
 import dev.fanout.Payload;
 import dev.fanout.internal.bridge.AuditedTable;
+import dev.fanout.internal.bridge.ManagedStore;
 import dev.fanout.internal.runtime.FailureText;
 import dev.fanout.internal.runtime.SanitizingLogger;
 import dev.fanout.internal.store.AuditRecords.Phase;
@@ -59,6 +60,13 @@ final class Repairer {
                             : " and " + state.repairedInPass() + " entries were repaired already");
         } else if (comparison.isSourceEmpty()) {
             refusal = "nothing was repaired, because the source has no rows and the repair would empty the store";
+        } else if (context.audit().child() != null) {
+            refusal = ManagedStore.refusal(
+                            context.audit().child().projection(),
+                            context.store(),
+                            context.audit().name())
+                    .map(why -> Causes.storable("nothing was repaired: " + why))
+                    .orElse(null);
         }
         state.refusal(refusal);
         return refusal == null;

@@ -5,6 +5,7 @@ import dev.fanout.ChildSpec;
 import dev.fanout.ChildSpec.Kind;
 import dev.fanout.Generations;
 import dev.fanout.Inspectable;
+import dev.fanout.OutageException;
 import dev.fanout.Rebuild.Form;
 import dev.fanout.Rebuilds.Option;
 import dev.fanout.StartRefusedException;
@@ -12,6 +13,7 @@ import dev.fanout.StreamSpec;
 import dev.fanout.UnknownChildException;
 import dev.fanout.internal.bridge.ManagedStore;
 import dev.fanout.internal.runtime.Throwables;
+import dev.fanout.internal.bridge.StoreOwnership.Verdict;
 import dev.fanout.internal.store.History;
 import dev.fanout.internal.store.Inclusions;
 import dev.fanout.internal.store.Layout;
@@ -26,6 +28,7 @@ import dev.fanout.internal.topology.EngineConfig;
 import dev.fanout.internal.topology.LazyGenerationProjection;
 import dev.fanout.internal.topology.ProjectionCapabilities;
 import dev.fanout.internal.topology.UpstreamChain;
+import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -137,13 +140,13 @@ public record RebuildPlanner<T>(Storage<T> store, EngineConfig<T> engineConfig, 
         }
         Optional<String> refusal;
         try {
-            refusal = generations == null ? Optional.empty() : generations.rebuildRefusal();
             ManagedStore managed = managedStore(child).orElse(null);
-            if (refusal.isEmpty() && managed != null) {
-                refusal = managed.unknownGeneration();
-                if (refusal.isEmpty() && form != Form.DRILL && !forced) {
-                    refusal = managed.otherOwner();
-                }
+            refusal = managed == null ? Optional.empty() : managed.unknownGeneration();
+            if (refusal.isEmpty() && managed != null && (form == Form.DRILL || !forced)) {
+                refusal = otherOwner(managed, child.name(), form);
+            }
+            if (refusal.isEmpty() && generations != null) {
+                refusal = generations.rebuildRefusal();
             }
         } catch (Exception failure) {
             throw new StartRefusedException(
@@ -151,6 +154,28 @@ public record RebuildPlanner<T>(Storage<T> store, EngineConfig<T> engineConfig, 
         }
         if (refusal.isPresent()) {
             throw refused(child, refusal.get());
+        }
+    }
+
+    private Optional<String> otherOwner(ManagedStore managed, String child, Form form) throws InterruptedException {
+        try {
+            Verdict verdict = managed.ownership().check(store, child, Duration.ZERO);
+            if (!verdict.mayWrite() || form == Form.DRILL) {
+                return verdict.refusal();
+            }
+            return verdict.others().isEmpty()
+                    ? managed.otherOwner()
+                    : Optional.of("another database writes to its store (" + String.join("; ", verdict.others())
+                            + "), and would lose its data: pass FORCE, and then rebuild that database's child too");
+        } catch (OutageException outage) {
+            return Optional.empty(); // the coordinator and the partitions check whether this database may write
+        }
+    }
+
+    /** Lets a forced rebuild that has just begun take its store over. One that was refused must leave no permission. */
+    public void permitTakeover(String child, Set<Option> how) {
+        if (how.contains(Option.FORCE) && !how.contains(Option.DRILL)) {
+            store.promotions().ifPresent(database -> database.permitTakeover(Optional.of(child)));
         }
     }
 

@@ -39,6 +39,7 @@ public final class RebuildRequestWorker implements Worker {
         try {
             if (requests.begin(request.id(), planner.order(request.child(), request.options()))) {
                 LOG.info("accepted a rebuild request child={} options={}", request.child(), request.options());
+                planner.permitTakeover(request.child(), request.options());
                 planner.expectOrder(request.child());
             }
         } catch (StartRefusedException refused) {

@@ -3,12 +3,14 @@ package dev.fanout.internal.store;
 
 import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 
 /**
  * Removes the rebuild mark that a move of the database set. After the promotion of a standby, the nodes can prove that a child saw
- * no lost event. After any other move they can only disprove it, and an operator must confirm it.
+ * no lost event. After any other move they can only disprove it, and an operator must confirm it. Also stores whether this
+ * database may write to a child's external store, which may record another database as its owner.
  */
 public interface Promotions {
 
@@ -45,4 +47,23 @@ public interface Promotions {
 
     /** Begins the move's incarnation if no node has, completes the {@link #unconfirmed()} proofs, and returns their children. */
     List<String> confirm();
+
+    /**
+     * What this database knows of its right to a child's external store.
+     *
+     * @param database this database, as {@code schema S of database D in cluster C #object ids}
+     * @param writer the database that attached the child or last wrote to its store, which in a copy is the original
+     * @param storeId the store's id when the writer last checked it, or empty
+     * @param hasApplied whether the child has applied events without recording a store's id
+     * @param mayTakeOver whether an operator has permitted this database to replace the owner
+     */
+    record StoreClaim(String database, String writer, String storeId, boolean hasApplied, boolean mayTakeOver) {}
+
+    StoreClaim storeClaim(String child);
+
+    /** Lets this database, but no copy of it, take over the store of a child, or of every attached child, once. */
+    void permitTakeover(Optional<String> child);
+
+    /** Records that this database writes to the child's store, and ends the permission that the claim has used. */
+    void recordWriter(String child, StoreClaim claim);
 }

@@ -9,6 +9,7 @@ import dev.fanout.FanoutException;
 import dev.fanout.OutageException;
 import dev.fanout.Outcome;
 import dev.fanout.internal.bridge.Acknowledgements;
+import dev.fanout.internal.bridge.StoreOwnership;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -86,6 +87,7 @@ final class BatchWriter {
     private final byte[] tombstoneMillis;
     private final int maxValueBytes;
     private final StoreMarkers markers;
+    private final StoreOwnership ownership;
     private final @Nullable ReplicaWait replicaWait;
     private final Script script;
     private final @Nullable PlainValues plain;
@@ -98,6 +100,7 @@ final class BatchWriter {
             Duration tombstoneTtl,
             int maxValueBytes,
             StoreMarkers markers,
+            StoreOwnership ownership,
             @Nullable ReplicaWait replicaWait,
             @Nullable PlainValues plain) {
         this.plain = plain;
@@ -108,6 +111,7 @@ final class BatchWriter {
         this.tombstoneMillis = bytes(Long.toString(tombstoneTtl.toMillis()));
         this.maxValueBytes = maxValueBytes;
         this.markers = markers;
+        this.ownership = ownership;
         this.replicaWait = replicaWait;
         this.script = new Script(replicaWait == null ? SCRIPT : ALWAYS_WRITING);
     }
@@ -175,6 +179,7 @@ final class BatchWriter {
     /** Adds an outcome for each answered call. If the batch must end, returns the outcome of the next event. */
     private @Nullable Outcome send(List<Event> events, List<Script.Call> calls, List<Outcome> outcomes, long deadline) {
         try {
+            ownership.guard();
             return sendAndConfirm(events, calls, outcomes, deadline);
         } catch (OutageException unconfirmed) {
             return Outcome.failed(unconfirmed);
@@ -291,7 +296,7 @@ final class BatchWriter {
         return Outcome.failed(new OutageException(describe(failure), failure));
     }
 
-    private static String describe(RuntimeException failure) {
+    static String describe(RuntimeException failure) {
         String message = String.valueOf(failure.getMessage());
         String remedy = switch (message.split(" ", 2)[0]) {
             case "OOM" -> "free memory or raise maxmemory";

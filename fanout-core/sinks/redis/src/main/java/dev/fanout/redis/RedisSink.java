@@ -41,6 +41,9 @@ import redis.clients.jedis.exceptions.JedisDataException;
  * <p>An oversized value, or a key that is not a hash or belongs to another entity, parks its entity. Every other error
  * from the server or the client is an outage and parks nothing.
  *
+ * <p>The first database that uses the sink's name owns its keys, as a hash {@code name:marker{N}:owners} records. The child of
+ * another database writes nothing, and shows the error {@code foreign_store}, unless both declare {@link Builder#shared}.
+ *
  * <p>The sink is thread-safe. It does not close the client.
  *
  * <h2>Findings of an audit</h2>
@@ -81,6 +84,7 @@ public final class RedisSink implements Projection, Inventory, AuditedStore {
     private final BatchWriter writer;
     private final KeyLister lister;
     private final StoreMarkers markers;
+    private final KeyOwners owners;
     private final OwnHashes hashes;
     private final PlainValues strings;
     private final boolean isPlain;
@@ -92,6 +96,7 @@ public final class RedisSink implements Projection, Inventory, AuditedStore {
         this.client = new Client(jedis);
         this.layout = new KeyLayout(builder.name);
         this.markers = new StoreMarkers(jedis, client, layout);
+        this.owners = new KeyOwners(client, markers, builder.name, builder.isShared);
         this.hashes = new OwnHashes(client, layout);
         this.isPlain = builder.key != null;
         this.strings = new PlainValues(
@@ -108,6 +113,7 @@ public final class RedisSink implements Projection, Inventory, AuditedStore {
                 builder.tombstoneTtl,
                 builder.maxValueBytes,
                 markers,
+                owners.ownership(),
                 builder.replicaWait,
                 isPlain ? strings : null);
         this.lister = isPlain
@@ -221,6 +227,7 @@ public final class RedisSink implements Projection, Inventory, AuditedStore {
      */
     @Override
     public Optional<String> storeId() throws InterruptedException {
+        owners.ownership().guard();
         // Deletes no longer reach the keys of an earlier key function, so a change must ask for a rebuild.
         return Optional.of(
                 markers.storeId() + (isPlain ? ":" + strings.fingerprint().hashCode() : ""));
@@ -343,6 +350,7 @@ public final class RedisSink implements Projection, Inventory, AuditedStore {
         private @Nullable Function<? super EntityRef, String> key;
         private AuditedStrings.@Nullable OwnedKeys ownedKeys;
         private Duration ttl = Duration.ZERO;
+        private boolean isShared;
 
         private Builder(UnifiedJedis jedis, String name) {
             this.jedis = Objects.requireNonNull(jedis, "client");
@@ -477,6 +485,18 @@ public final class RedisSink implements Projection, Inventory, AuditedStore {
         }
 
         /**
+         * Declares that several databases write to the sink's keys, as shards or databases per tenant do. Each must declare it,
+         * and write other entities. By default, the first database owns them, and any other writes nothing.
+         *
+         * @return this builder
+         * @since 0.13.0
+         */
+        public Builder shared() {
+            this.isShared = true;
+            return this;
+        }
+
+        /**
          * Builds the sink.
          *
          * @return the sink
@@ -491,7 +511,9 @@ public final class RedisSink implements Projection, Inventory, AuditedStore {
                 throw new IllegalStateException(
                         "ownsKeys(..) needs key(..), because the sink already owns its default keys: add a key function, or remove ownsKeys(..)");
             }
-            return new RedisSink(this);
+            RedisSink sink = new RedisSink(this);
+            sink.owners.registerFor(sink);
+            return sink;
         }
     }
 }

@@ -26,13 +26,17 @@ final class StoreMarkers {
 
     /**
      * The arguments are a new token, the token and the count that the caller has seen, and the increment. The script
-     * needs no command that the write script does not, so an existing account can run it.
+     * needs no command that the write script does not, so an existing account can run it. The field {@code checked}
+     * distinguishes a marker from one of release 0.12, which shows {@link KeyOwners} that a database has written without an owner.
      */
     private static final Script SCRIPT = new Script("""
             local key = KEYS[1]
             local token = redis.call('HGET', key, 'token')
             local count = tonumber(redis.call('HGET', key, 'count')) or 0
             if not token or (token == ARGV[2] and count < tonumber(ARGV[3])) then
+              if not token then
+                redis.call('HSET', key, 'checked', 1)
+              end
               token = ARGV[1]
               redis.call('HSET', key, 'token', token)
             end

@@ -11,6 +11,7 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 
 /** Keeps the state of each child's proof under the key {@code promotion} of {@code attachment.declared}. */
 public record PostgresPromotions(StoreContext storeContext, Attachments attachments) implements Promotions {
@@ -36,6 +37,45 @@ public record PostgresPromotions(StoreContext storeContext, Attachments attachme
                     }
                     return children(connection, "topology/confirm-move");
                 });
+    }
+
+    @Override
+    public StoreClaim storeClaim(String child) {
+        return storeContext.connectionRunner().autocommit("reading the claim to a store", connection -> {
+            try (NamedStatement call = storeContext.prepare(connection, "topology/read-store-claim")) {
+                call.add(child);
+                return call.results()
+                        .all(row -> new StoreClaim(
+                                row.getString(1),
+                                row.getString(2),
+                                row.getString(3),
+                                row.getBoolean(4),
+                                row.getBoolean(5)))
+                        .get(0);
+            }
+        });
+    }
+
+    @Override
+    public void permitTakeover(Optional<String> child) {
+        storeContext.connectionRunner().transaction("permitting the takeover of a store", connection -> {
+            try (NamedStatement call =
+                    storeContext.prepare(connection, "jdbc/begin-open", "topology/permit-takeover")) {
+                call.add(child.orElse(""));
+                return call.execute();
+            }
+        });
+    }
+
+    @Override
+    public void recordWriter(String child, StoreClaim claim) {
+        storeContext.connectionRunner().transaction("recording the writer of a store", connection -> {
+            try (NamedStatement call =
+                    storeContext.prepare(connection, "jdbc/begin-open", "topology/record-store-writer")) {
+                call.add(claim.database()).add(claim.mayTakeOver()).add(child);
+                return call.execute();
+            }
+        });
     }
 
     private List<String> children(Connection connection, String statement) throws SQLException {

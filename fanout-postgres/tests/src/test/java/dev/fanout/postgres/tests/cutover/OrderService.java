@@ -19,6 +19,7 @@ import dev.fanout.postgres.PostgresStore;
 import dev.fanout.postgres.rollup.Contribution;
 import dev.fanout.postgres.rollup.Rollup;
 import dev.fanout.postgres.tests.kit.Engines;
+import dev.fanout.postgres.tests.kit.MarkedStore;
 import dev.fanout.testkit.TestDatabase;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
@@ -31,6 +32,7 @@ import java.util.Queue;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicReference;
 import javax.sql.DataSource;
 import org.awaitility.Awaitility;
 import org.awaitility.core.ThrowingRunnable;
@@ -48,6 +50,7 @@ final class OrderService implements AutoCloseable {
             create view product_search as select id, tenant, jsonb_build_array(note) as document from product;
             """;
 
+    private final AtomicReference<String> owners = new AtomicReference<>("");
     private final Map<String, Queue<String>> received = new ConcurrentHashMap<>();
     private final Map<EntityRef, Event> latest = new ConcurrentHashMap<>();
     private final Map<EntityRef, Event> search = new ConcurrentHashMap<>();
@@ -70,7 +73,7 @@ final class OrderService implements AutoCloseable {
         DocumentStream products =
                 Documents.of("product").view("product_search").installTriggers().declare(builder);
         node = builder.child("plain", c -> c.of("orders").projection(recording("plain")))
-                .child("gated", c -> c.of("orders").selfGated(recording("gated")))
+                .child("gated", c -> c.of("orders").selfGated(MarkedStore.of(owners, recording("gated"))))
                 .child(
                         "latest",
                         c -> c.of("orders").selfGated(keepingNewest(latest)).latestOnly())
