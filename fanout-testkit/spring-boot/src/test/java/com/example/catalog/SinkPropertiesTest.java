@@ -283,6 +283,7 @@ class SinkPropertiesTest {
             fanout.opensearch.search.maping=x                        | [fanout.opensearch.search.maping]
             fanout.opensearch.search.enabled=flase                   | fanout.opensearch.search.enabled is 'flase'
             fanout.opensearch.search.plain-id=ture                   | fanout.opensearch.search.plain-id is 'ture'
+            fanout.opensearch.search.shared=ture                     | fanout.opensearch.search.shared is 'ture'
             fanout.opensearch.search.on-mapping-change=rebiuld       | set it to report or rebuild
             fanout.opensearch.search.existing-index=true fanout.opensearch.search.mapping=product-mapping.json | remove mapping
             fanout.index-prefix=Staging                              | fanout.index-prefix: invalid name

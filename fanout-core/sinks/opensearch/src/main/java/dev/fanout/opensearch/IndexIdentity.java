@@ -80,9 +80,15 @@ final class IndexIdentity {
                 : Indexes.description(api.send("GET", "/" + metaIndex, null), metaIndex);
         JsonObject settings = object(description, "settings", "index");
         JsonObject meta = object(holder, "mappings", "_meta");
-        return settings.getString("uuid", meta.getString(IndexDefinition.INDEX_ID, "")) + ":"
+        return uuid(description) + ":"
                 + object(settings, "history").getString("uuid", "") + ":"
                 + checkSample(new Meta(meta));
+    }
+
+    /** Returns the first part of the id, which only the creation of the index sets. */
+    static String uuid(JsonObject description) {
+        return object(description, "settings", "index")
+                .getString("uuid", IndexMeta.of(description).text(IndexDefinition.INDEX_ID));
     }
 
     /** Records the first documents, because the index may be emptied before the next {@link #read}. */

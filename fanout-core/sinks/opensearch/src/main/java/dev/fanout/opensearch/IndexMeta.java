@@ -14,6 +14,9 @@ import java.util.List;
 /** The {@code _meta} of an index's mapping. Its keys and values are stored data. */
 record IndexMeta(JsonObject all) {
 
+    /** The marker of {@link dev.fanout.internal.bridge.StoreOwnership}. Release 0.12 records only the next three keys. */
+    static final String OWNERS = "fanout_owners";
+
     /** The database that created the index, or {@link IndexOwnership#TEST}. */
     static final String CREATOR = "fanout_creator";
 
@@ -67,6 +70,10 @@ record IndexMeta(JsonObject all) {
 
     IndexMeta with(String key, String value) {
         return new IndexMeta(JSON.createObjectBuilder(all).add(key, value).build());
+    }
+
+    IndexMeta without(String key) {
+        return new IndexMeta(JSON.createObjectBuilder(all).remove(key).build());
     }
 
     IndexMeta append(String key, List<String> more) {

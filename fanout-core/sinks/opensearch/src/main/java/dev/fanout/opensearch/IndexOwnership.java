@@ -4,22 +4,24 @@ package dev.fanout.opensearch;
 import static dev.fanout.opensearch.RestApi.JSON;
 
 import dev.fanout.OutageException;
-import dev.fanout.Status.Problem;
-import dev.fanout.Status.Severity;
 import dev.fanout.internal.bridge.ManagedStore;
-import java.util.HashSet;
+import dev.fanout.internal.bridge.StoreOwnership;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Records which database or test created the serving index, and keeps other databases from deleting it and tests from writing to it.
- * An index of an earlier release has no creator, so it records each database that writes to it. For an existing index, the
- * record is in the mapping of the {@link Deletions}.
+ * Keeps the owners in the mapping of the serving index, or for an existing index in that of the {@link Deletions}.
+ *
+ * <p>Also records which database or test created the index, and which have written to it. By this record, tests share and empty
+ * their own indexes, shards follow each other's rebuilds, and nodes of release 0.12 recognize the index.
  */
 final class IndexOwnership extends ManagedStore {
 
@@ -42,11 +44,9 @@ final class IndexOwnership extends ManagedStore {
     private volatile IndexMeta recorded = IndexMeta.NONE;
 
     private volatile int active = Indexes.NONE;
-    private volatile boolean isRecreated;
-    private volatile boolean hasTestDocuments;
-    private volatile Optional<String> replaced = Optional.empty();
 
-    IndexOwnership(RestApi api, String name, Indexes indexes, boolean rebuildsOnChange) {
+    IndexOwnership(RestApi api, String name, Indexes indexes, boolean rebuildsOnChange, boolean isShared) {
+        super("the index '" + name + "'", isShared);
         this.generations = new GenerationCheck(api, indexes, rebuildsOnChange);
         this.api = api;
         this.name = name;
@@ -67,15 +67,83 @@ final class IndexOwnership extends ManagedStore {
         }
     }
 
-    boolean isTest() {
+    @Override
+    protected boolean isTest() {
         return indexes.creator().equals(TEST);
+    }
+
+    @Override
+    protected synchronized Marker readMarker(String database) throws InterruptedException {
+        active = indexes.active();
+        IndexMeta meta = IndexMeta.read(api, holder());
+        String owners = meta.text(IndexMeta.OWNERS);
+        if (isTest()) {
+            return new Marker(owners, testRefusal().isPresent() ? Use.OTHER : Use.NONE);
+        }
+        if (!meta.all().isEmpty() && !StoreOwnership.excludes(owners, database)) {
+            indexes.owners = owners;
+        }
+        if (meta.list(IndexMeta.INSTALLATIONS).stream().anyMatch(entry -> entry.startsWith(database + ";"))) {
+            return new Marker(owners, Use.OWN);
+        }
+        if (!users(meta).isEmpty()) {
+            return new Marker(owners, Use.OTHER);
+        }
+        // The application's own documents in an existing index do not count.
+        boolean isSinks =
+                indexes.deletions() == null || meta.text(IndexMeta.CREATOR).equals(TEST);
+        return new Marker(owners, isSinks && !isEmpty(Math.max(0, active)) ? Use.UNKNOWN : Use.NONE);
+    }
+
+    /** A mapping has no conditional update. Its creation is atomic, though, and the next check finds a lost update. */
+    @Override
+    protected synchronized boolean writeMarker(Marker read, String owners, boolean replacesAll)
+            throws InterruptedException {
+        if (isTest()) {
+            return true; // the index of tests is marked by its creator
+        }
+        indexes.owners = owners;
+        if (api.send("GET", "/" + holder(), null).isIndexMissing()) {
+            return !create();
+        }
+        IndexMeta meta = IndexMeta.read(api, holder());
+        if (!meta.text(IndexMeta.OWNERS).equals(read.owners())) {
+            return false;
+        }
+        if (replacesAll) {
+            meta = meta.with(IndexMeta.CREATOR, indexes.creator()).without(IndexMeta.WRITERS);
+        }
+        meta.with(IndexMeta.OWNERS, owners).store(api, holder());
+        return true;
+    }
+
+    /** Creates the holder of the marker, and returns true, unless a rebuild must do so because it was deleted. */
+    private boolean create() throws InterruptedException {
+        Child bound = child;
+        if (indexes.deletions() == null && (indexes.wasOpened || bound == null || bound.generation() != 0)) {
+            return false;
+        }
+        indexes.open(0);
+        return true;
+    }
+
+    @Override
+    protected boolean hasId(String storeId) throws InterruptedException {
+        return storeId.startsWith(IndexIdentity.uuid(indexes.describe(Math.max(0, active))) + ":");
+    }
+
+    /** Returns the databases that have created the index or added themselves to its writers. */
+    private static Set<String> users(IndexMeta meta) {
+        Set<String> users = new TreeSet<>(meta.list(IndexMeta.WRITERS));
+        users.add(meta.text(IndexMeta.CREATOR));
+        users.removeAll(List.of("", TEST));
+        return users;
     }
 
     /** Reads the record, and adds this database where it belongs there. An outage keeps the last result. */
     void update() throws InterruptedException {
         try {
             claim();
-            replaced = problems().isEmpty() ? Optional.empty() : unknownGeneration();
         } catch (OutageException outage) {
             // Deliveries and storeId() report it.
         }
@@ -87,8 +155,6 @@ final class IndexOwnership extends ManagedStore {
         if (active == Indexes.NONE) {
             others = List.of();
             isFromTest = false;
-            isRecreated = false;
-            hasTestDocuments = false;
             recorded = IndexMeta.NONE;
             return;
         }
@@ -104,7 +170,7 @@ final class IndexOwnership extends ManagedStore {
                 deletions.ensureIndex();
             }
             meta = new IndexMeta(JSON.createObjectBuilder(meta.all())
-                    .addAll(JSON.createObjectBuilder(indexes.records()))
+                    .addAll(JSON.createObjectBuilder(indexes.records()).remove(IndexMeta.OWNERS))
                     .build());
         } else if (!isTest() && (creator.isEmpty() || creator.equals(TEST)) && !writers.contains(self)) {
             meta = meta.append(IndexMeta.WRITERS, List.of(self));
@@ -114,24 +180,19 @@ final class IndexOwnership extends ManagedStore {
         if (!own.isEmpty() && !installations.contains(own)) {
             meta = meta.append(IndexMeta.INSTALLATIONS, List.of(own));
         }
-        if (!meta.equals(stored)) {
+        // One sink can serve several databases, and must not record one that was refused.
+        if (!meta.equals(stored)
+                && (isTest() || !StoreOwnership.excludes(stored.text(IndexMeta.OWNERS), own.replaceFirst(";$", "")))) {
             meta.store(api, holder);
         }
         recorded = meta;
-        isRecreated = installations.stream().anyMatch(other -> other.startsWith(self + " #") && !other.startsWith(own));
-        // A test on the application's own database writes only that database's documents.
-        hasTestDocuments = creator.equals(TEST)
-                && (installations.stream().allMatch(own::equals)
-                        || !installations.stream().allMatch(other -> other.startsWith(own)));
         isFromTest = creator.equals(TEST);
-        others = Stream.concat(Stream.of(creator), writers.stream())
-                .filter(database -> !database.isEmpty() && !database.equals(TEST) && !database.equals(self))
-                .toList();
+        others = users(meta).stream().filter(database -> !database.equals(self)).toList();
     }
 
     private String holder() {
         Deletions deletions = indexes.deletions();
-        return deletions == null ? indexes.index(active) : deletions.index();
+        return deletions == null ? indexes.index(Math.max(0, active)) : deletions.index();
     }
 
     private boolean isEmpty(int generation) throws InterruptedException {
@@ -145,35 +206,14 @@ final class IndexOwnership extends ManagedStore {
                 == 0;
     }
 
-    List<Problem> problems() {
-        if (isTest() || (others.isEmpty() && !hasTestDocuments && !isRecreated)) {
-            return List.of();
-        }
-        String cause = others.isEmpty()
-                ? (hasTestDocuments ? "a test created" : "an earlier database or schema of the same name wrote to")
-                        + " the index '" + name + "', so it may hold documents that this database lacks"
-                : foreign();
-        return List.of(new Problem(
-                "foreign_index",
-                name,
-                Severity.WARNING,
-                cause,
-                cause,
-                replaced.orElse("Give each environment and the tests " + PREFIX
-                        + "). If the index belongs to this database alone, run `fanout rebuild CHILD "
-                        + (indexes.deletions() == null ? "--beside " : "") + "--force`.")));
-    }
-
-    private String foreign() {
-        return "another database created the index '" + name + "' or writes to it (" + String.join("; ", others) + ")";
-    }
-
     @Override
     public Optional<String> otherOwner() throws InterruptedException {
         update();
         return others.isEmpty()
                 ? Optional.empty()
-                : Optional.of(foreign() + ", and a rebuild would delete its documents: give this environment " + PREFIX
+                : Optional.of("another database created the index '" + name + "' or writes to it ("
+                        + String.join("; ", others)
+                        + "), and a rebuild would delete its documents: give this environment " + PREFIX
                         + "), or pass FORCE if the index belongs to this database alone");
     }
 
@@ -192,10 +232,21 @@ final class IndexOwnership extends ManagedStore {
     }
 
     @Override
-    public void addFields() throws InterruptedException {
+    public void addFields(Supplier<String> database) throws InterruptedException {
+        addFieldsIf(meta -> users(meta).isEmpty() || isWriter(meta, database.get()));
+    }
+
+    private static boolean isWriter(IndexMeta meta, String database) {
+        String owners = meta.text(IndexMeta.OWNERS);
+        return users(meta).contains(database)
+                || Stream.concat(meta.list(IndexMeta.INSTALLATIONS).stream(), owners.lines())
+                        .anyMatch(entry -> entry.contains(database + " #"));
+    }
+
+    void addFieldsIf(Predicate<IndexMeta> mayChange) throws InterruptedException {
         try {
             if (indexes.deletions() == null) {
-                indexes.mappingCheck().addFields();
+                indexes.mappingCheck().addFields(mayChange);
             }
         } catch (OutageException outage) {
             LOG.warn(
@@ -229,17 +280,14 @@ final class IndexOwnership extends ManagedStore {
             active = indexes.active();
             IndexMeta meta = active == Indexes.NONE ? IndexMeta.NONE : IndexMeta.read(api, holder());
             String creator = meta.text(IndexMeta.CREATOR);
-            Set<String> users = new HashSet<>(meta.list(IndexMeta.WRITERS));
-            users.add(creator);
-            users.removeAll(List.of("", TEST));
+            Set<String> users = users(meta);
             // Tests in plain Java, and those of earlier releases, have recorded their own database.
             if (isReset
                     && !creator.isEmpty()
                     && (hasTestName() || indexes.createdFirst)
                     && users.equals(Set.of(indexes.creator()))) {
-                new IndexMeta(JSON.createObjectBuilder(meta.all())
-                                .remove(IndexMeta.WRITERS)
-                                .build())
+                meta.without(IndexMeta.WRITERS)
+                        .without(IndexMeta.OWNERS)
                         .with(IndexMeta.CREATOR, TEST)
                         .store(api, holder());
                 indexes.setCreator(TEST);
@@ -313,8 +361,9 @@ final class IndexOwnership extends ManagedStore {
         }
     }
 
-    /** Throws if this is a test, and the index is not the test's. */
+    /** Throws if the owner is not known yet, or if this is a test and the index is not the test's. */
     void guard() throws InterruptedException {
+        ownership().guard();
         Optional<String> refusal = isTest() ? testRefusal() : Optional.empty();
         if (refusal.isPresent()) {
             throw new OutageException(refusal.get(), null);
@@ -337,6 +386,7 @@ final class IndexOwnership extends ManagedStore {
 
     @Override
     public void resetAfterTest() throws InterruptedException {
+        ownership().forgetRefusals();
         try {
             if (!isTest()) {
                 adoptForTest(true);

@@ -51,6 +51,12 @@ sealed class Indexes permits ExistingIndex {
     /** The name of the sink's child. Empty until an engine has bound the sink. */
     volatile String child = "";
 
+    /** The owners that a new index of this sink records. */
+    volatile String owners = "";
+
+    /** Whether this sink has opened a generation. It then creates no further index without a rebuild. */
+    volatile boolean wasOpened;
+
     /** Whether this sink has created the first index of its name. */
     volatile boolean createdFirst;
 
@@ -181,6 +187,7 @@ sealed class Indexes permits ExistingIndex {
         if (generation == 0 && active == NONE && active() == NONE) {
             moveAlias(0, 0); // the index existed without the alias
         }
+        wasOpened = true;
     }
 
     /** Recreates the serving index, which discards its versions and applies the current mapping. */
@@ -344,6 +351,7 @@ sealed class Indexes permits ExistingIndex {
     JsonObject records() {
         String own = installation.get();
         return IndexMeta.NONE
+                .with(IndexMeta.OWNERS, creator.equals(IndexOwnership.TEST) ? "" : owners)
                 .with(IndexMeta.CREATOR, creator)
                 .append(IndexMeta.INSTALLATIONS, own.isEmpty() ? List.of() : List.of(own))
                 .all();

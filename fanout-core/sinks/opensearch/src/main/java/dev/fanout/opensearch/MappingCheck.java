@@ -16,6 +16,7 @@ import jakarta.json.JsonValue;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -102,11 +103,13 @@ final class MappingCheck {
     }
 
     /** Adds the new fields before this node delivers, because the server guesses the type of one that an old node writes first. */
-    synchronized void addFields() throws InterruptedException {
+    synchronized void addFields(Predicate<IndexMeta> mayChange) throws InterruptedException {
         Reply reply = api.get("/" + name, WAIT_AT_START);
         for (String index : reply.body().keySet()) {
             JsonObject serving = object(reply.body(), index);
-            if (index.startsWith(name + ".g") && !isApplied(IndexMeta.of(serving))) {
+            if (index.startsWith(name + ".g")
+                    && !isApplied(IndexMeta.of(serving))
+                    && mayChange.test(IndexMeta.of(serving))) {
                 addFields(index, serving, diff(serving));
             }
         }

@@ -44,6 +44,9 @@ import org.opensearch.client.opensearch.OpenSearchClient;
  * thread-safe and never closes the client. {@link Builder#id}, {@link Builder#routing} and {@link Builder#existingIndex}
  * fit it to an existing system.
  *
+ * <p>The first database that uses the index owns it. The child of another database writes nothing, and shows the error
+ * {@code foreign_store}, unless both declare {@link Builder#shared}.
+ *
  * <p>A read first waits for the shards of an index that is less than 30 seconds old, up to the request timeout.
  *
  * <h2>Other writers and index features</h2>
@@ -119,7 +122,7 @@ public final class OpenSearchSink implements Projection, Inspectable<Projection>
         this.drillEvery = builder.drillEvery;
         this.name = builder.name;
         this.rebuildsOnChange = builder.rebuildsOnChange;
-        this.ownership = new IndexOwnership(api, name, indexes, rebuildsOnChange);
+        this.ownership = new IndexOwnership(api, name, indexes, rebuildsOnChange, builder.isShared);
         this.initial = new Generation(0, false);
     }
 
@@ -152,6 +155,7 @@ public final class OpenSearchSink implements Projection, Inspectable<Projection>
     /**
      * Creates the index and the alias unless the alias exists, and adds the mapping's new fields. A running child does the same.
      * Call this if searches must succeed before then, or before a migration that makes old nodes write a new field.
+     * It knows no database, so it does not check which one owns the index.
      *
      * @throws OutageException if OpenSearch is unavailable or refuses the index
      * @throws InterruptedException if the thread is interrupted
@@ -159,7 +163,7 @@ public final class OpenSearchSink implements Projection, Inspectable<Projection>
     public void ensureIndex() throws InterruptedException {
         ownership.guard();
         indexes.ensureActive();
-        ownership.addFields();
+        ownership.addFieldsIf(any -> true);
     }
 
     @Override
@@ -187,10 +191,10 @@ public final class OpenSearchSink implements Projection, Inspectable<Projection>
         return initial.storeId();
     }
 
-    /** Reports a mapping or settings that the server refuses, or that the serving index lacks, and an index of another database. */
+    /** Reports a mapping or settings that the server refuses, or that the serving index lacks. */
     @Override
     public List<Status.Problem> storeProblems() {
-        return Stream.of(indexes.mappingCheck().problems(), ownership.problems(), searchProblems)
+        return Stream.of(indexes.mappingCheck().problems(), searchProblems)
                 .flatMap(List::stream)
                 .toList();
     }
@@ -210,12 +214,14 @@ public final class OpenSearchSink implements Projection, Inspectable<Projection>
 
     @Override
     public Projection open(int generation) throws InterruptedException {
+        ownership.ownership().guard();
         indexes.open(generation);
         return new Generation(generation, true);
     }
 
     @Override
     public void activate(int generation) throws InterruptedException {
+        ownership.ownership().guard();
         indexes.activate(generation);
         inspect(generation);
     }
@@ -401,9 +407,6 @@ public final class OpenSearchSink implements Projection, Inspectable<Projection>
         @Override
         public Optional<String> storeId() throws InterruptedException {
             ownership.guard();
-            if (!opened && !isSingleGeneration()) {
-                ownership.update(); // opening fails if another database has rebuilt the index
-            }
             openOnce();
             if (indexes.deletions() != null
                     && !api.send("GET", "/" + indexes.index(number), null).isIndexMissing()) {
@@ -469,6 +472,7 @@ public final class OpenSearchSink implements Projection, Inspectable<Projection>
         private Duration requestTimeout = Duration.ofSeconds(20);
         private Duration drillEvery = Duration.ZERO;
         private boolean rebuildsOnChange;
+        private boolean isShared;
 
         private Builder(OpenSearchClient client, String name) {
             this.client = Objects.requireNonNull(client, "client");
@@ -593,6 +597,18 @@ public final class OpenSearchSink implements Projection, Inspectable<Projection>
                 throw new IllegalArgumentException("maxBulkBytes is " + bytes + ", but must be at least 1");
             }
             this.maxBulkBytes = bytes;
+            return this;
+        }
+
+        /**
+         * Declares that several databases write to the index, as shards or databases per tenant do. Each must declare it,
+         * and write other entities. By default, the first database owns it, and any other writes nothing.
+         *
+         * @return this builder
+         * @since 0.13.0
+         */
+        public Builder shared() {
+            this.isShared = true;
             return this;
         }
 

@@ -334,13 +334,13 @@ class OpenSearchChangesTest {
     }
 
     @Test
-    void two_databases_on_an_earlier_index_both_report_the_other() throws Exception {
+    void two_databases_on_an_earlier_index_keep_each_other_from_rebuilding() throws Exception {
         apply(server.sink(name).build(), PUMP, 1);
         OpenSearchSink staging = bound(server.sink(name), "staging");
         OpenSearchSink production = bound(server.sink(name), "production");
 
         assertThat(problems(staging)).isEmpty();
-        assertThat(problems(production)).contains("foreign_index", "staging");
+        assertThat(managed(production).otherOwner()).get().asString().contains("staging");
         assertThat(managed(staging).otherOwner()).get().asString().contains("production");
     }
 
@@ -354,7 +354,7 @@ class OpenSearchChangesTest {
 
         assertThatThrownBy(staging::storeId)
                 .hasMessageContainingAll("fanout.index-prefix", "Only if no other database uses the index");
-        assertThat(staging.storeProblems().toString()).contains("foreign_index", "production");
+        assertThat(managed(staging).otherOwner()).get().asString().contains("production");
     }
 
     @Test
@@ -369,7 +369,7 @@ class OpenSearchChangesTest {
         assertThat(server.search(name)).isEmpty();
 
         OpenSearchSink real = bound(server.sink(name), "production");
-        assertThat(problems(real)).contains("a test created");
+        real.storeId();
         apply(real, VALVE, 1);
         managed(test).resetAfterTest();
         managed(real).resetAfterTest();
@@ -399,8 +399,11 @@ class OpenSearchChangesTest {
         OpenSearchSink test = existing.build();
         assertThat(managed(test).beginTest()).isPresent();
 
-        assertThat(problems(bound(existing, "production"))).doesNotContain("foreign_index");
-        assertThat(problems(bound(existing, "staging"))).contains("foreign_index", "production");
+        OpenSearchSink production = bound(existing, "production");
+        production.storeId();
+        assertThat(managed(production).otherOwner()).isEmpty();
+        OpenSearchSink staging = bound(existing, "staging");
+        assertThat(managed(staging).otherOwner()).get().asString().contains("production");
     }
 
     private OpenSearchSink.Builder strict(String fields) {

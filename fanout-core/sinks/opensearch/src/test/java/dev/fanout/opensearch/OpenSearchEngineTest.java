@@ -409,7 +409,7 @@ class OpenSearchEngineTest {
     }
 
     @Test
-    void another_database_writes_to_the_index_but_deletes_it_only_by_force() throws Exception {
+    void another_database_writes_to_the_index_and_deletes_it_only_by_force() throws Exception {
         start(server.sink(name));
         deliver(rename(PUMP, "production"));
         fanout.close();
@@ -421,13 +421,14 @@ class OpenSearchEngineTest {
         assertThatThrownBy(() -> fanout.rebuilds().start(CHILD))
                 .hasMessageContainingAll("another database", "fanout.index-prefix", "FORCE");
         fanout.start();
-        awaitProblem("foreign_index");
+        awaitProblem("foreign_store");
         assertThatThrownBy(() -> fanout.rebuilds().start(CHILD, Rebuilds.Option.BESIDE))
                 .hasMessageContaining("another database");
-        deliver(rename(VALVE, "staging"));
-        assertThat(server.search(name)).containsOnlyKeys(PUMP, VALVE);
+        fanout.inTransaction(tx -> fanout.append(tx, rename(VALVE, "staging")));
+        assertThat(server.search(name)).containsOnlyKeys(PUMP);
 
         rebuild(Rebuilds.Option.FORCE);
+        Drained.await(fanout, LIMIT);
         assertThat(server.search(name)).containsOnlyKeys(VALVE);
         await().atMost(LIMIT)
                 .untilAsserted(() -> assertThat(fanout.status().problems()).isEmpty());
@@ -439,8 +440,8 @@ class OpenSearchEngineTest {
         start(server.sink(name));
         deliver(rename(PUMP, "first"));
         recreate(database);
-        deliver(rename(VALVE, "second"));
-        awaitProblem("foreign_index");
+        fanout.inTransaction(tx -> fanout.append(tx, rename(VALVE, "second")));
+        awaitProblem("foreign_store");
         rebuild(Rebuilds.Option.BESIDE, Rebuilds.Option.FORCE);
         assertThat(server.search(name)).containsOnlyKeys(VALVE);
 

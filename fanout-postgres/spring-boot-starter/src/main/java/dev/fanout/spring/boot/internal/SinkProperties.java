@@ -51,6 +51,7 @@ public record SinkProperties(
      * @param settings JSON file with the index settings, such as analyzers.
      * @param plainId Whether a document's _id is the entity's id alone.
      * @param existingIndex Whether the application creates the index.
+     * @param shared Whether several databases write to the index, as shards do. By default the first one owns it.
      * @param onMappingChange What a change does that needs a rebuild: "report" or "rebuild".
      * @param fromHistory Whether a new sink first receives the stream's history. By default it does. With true, the status also
      *     reports a sink that has run before and lacks earlier events.
@@ -64,6 +65,7 @@ public record SinkProperties(
             @Nullable Resource settings,
             @DefaultValue("false") String plainId,
             @DefaultValue("false") String existingIndex,
+            @DefaultValue("false") String shared,
             @DefaultValue("report") String onMappingChange,
             @Nullable String fromHistory,
             @DefaultValue("false") String dropBehind,

@@ -4,6 +4,9 @@ package dev.fanout.spring.boot.internal.sinks;
 import dev.fanout.FanoutException;
 import dev.fanout.internal.bridge.FanoutThread;
 import dev.fanout.internal.bridge.ManagedStore;
+import dev.fanout.internal.store.Storage;
+import dev.fanout.postgres.PostgresStore;
+import dev.fanout.spring.boot.internal.DataSourceSelection;
 import dev.fanout.spring.boot.internal.FanoutProperties;
 import java.util.ArrayList;
 import java.util.List;
@@ -90,20 +93,27 @@ public final class EarlyMappingUpdate implements InstantiationAwareBeanPostProce
     private void start(Supplier<Object> sink, List<CompletableFuture<?>> running) {
         try {
             ManagedStore store = ManagedStore.of(sink.get()).orElse(null);
-            if (store != null && updated.add(store)) {
+            if (store != null && !updated.contains(store)) {
+                PostgresStore.Builder database = PostgresStore.builder(DataSourceSelection.select(factory.get()))
+                        .schema(factory.get().getBean(FanoutProperties.class).schema());
+                updated.add(store);
                 running.add(CompletableFuture.runAsync(
-                        () -> addFields(store), task -> new FanoutThread(task, "fanout-mapping").start()));
+                        () -> addFields(store, database), task -> new FanoutThread(task, "fanout-mapping").start()));
             }
         } catch (BeansException | FanoutException notYet) {
             // The sink needs the database, or has a fault that its ordinary creation reports.
         }
     }
 
-    private static void addFields(ManagedStore store) {
+    private static void addFields(ManagedStore store, PostgresStore.Builder database) {
         try {
-            store.addFields();
+            store.addFields(() -> {
+                try (Storage<?> unopened = Storage.of(database.build())) {
+                    return unopened.emptiedSchemas().orElseThrow().identity();
+                }
+            });
         } catch (BeansException | FanoutException notYet) {
-            // The sink's child adds the fields, or reports the fault.
+            // The sink's child adds the fields, or reports the fault. A database without fanout's schema owns no index.
         } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
         }

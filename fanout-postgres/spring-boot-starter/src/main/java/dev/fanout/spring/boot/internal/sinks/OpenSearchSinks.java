@@ -48,6 +48,9 @@ final class OpenSearchSinks {
         } else {
             warnOfRepository(sink, index, host);
         }
+        if (ConfiguredSink.isOn(sink + ".shared", values.shared())) {
+            builder.shared();
+        }
         switch (values.onMappingChange().strip().toLowerCase(Locale.ROOT)) {
             case "rebuild" -> builder.rebuildOnMappingChange();
             case "report" -> {}
