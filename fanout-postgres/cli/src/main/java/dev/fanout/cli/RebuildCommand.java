@@ -46,7 +46,9 @@ final class RebuildCommand implements Action {
     @Option(names = "--incomplete", description = "Rebuild although part of the history was pruned.")
     boolean incomplete;
 
-    @Option(names = "--force", description = "Rebuild although that deletes a search index of another database.")
+    @Option(
+            names = "--force",
+            description = "Take the index or Redis keys over from another database, and delete its data.")
     boolean force;
 
     @Option(names = "--follow", description = "Follow the latest rebuild instead of starting one.")
@@ -177,7 +179,7 @@ final class RebuildCommand implements Action {
         }
         if (force) {
             options.add(Rebuilds.Option.FORCE);
-            effects.add("delete the index of " + child + " even if another database writes to it");
+            effects.add("take over and empty the store of " + child + " even if another database writes to it");
         }
         if (!effects.isEmpty()) {
             confirmation.require(session, String.join(", and ", effects));

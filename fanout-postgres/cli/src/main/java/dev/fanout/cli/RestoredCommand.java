@@ -19,7 +19,8 @@ final class RestoredCommand implements Action {
         Children<?> children = session.fanout().children();
         confirmation.require(
                 session,
-                "fence all running workers and mark every handler with an external store as needing a rebuild");
+                "fence all running workers, mark every handler with an external store as needing a rebuild, and let"
+                        + " this database take over its indexes and Redis keys from any other");
         session.fanout().restored();
         List<String> marked = children.list().stream()
                 .filter(child -> child.needsRebuild() && child.state() != Children.State.DETACHED)

@@ -18,7 +18,9 @@ final class UpgradedCommand implements Action {
     public Exit run(Session session) {
         Children<?> children = session.fanout().children();
         confirmation.require(
-                session, "record that the last move of the database lost no commit, and remove its rebuild marks");
+                session,
+                "record that the last move of the database lost no commit, remove its rebuild marks, and let"
+                        + " this database take over its indexes and Redis keys from any other");
         List<String> confirmed = session.fanout().upgraded();
         List<String> marked = children.list().stream()
                 .filter(child -> child.needsRebuild() && child.state() != Children.State.DETACHED)
