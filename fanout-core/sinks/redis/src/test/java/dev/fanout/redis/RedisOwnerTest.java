@@ -273,21 +273,28 @@ class RedisOwnerTest {
     @Test
     void the_audit_of_another_database_repairs_nothing() throws Exception {
         deliver(start(newDatabase(), sink()), "pump", "production");
-        Fanout<Connection> staging = closeLater(
-                Fanout.builder(PostgresStore.of(closeLater(newDatabase().pool(4)))).stream(
-                                "assets", s -> s.entities("asset"))
-                        .child(
-                                CHILD,
-                                c -> c.of("assets")
-                                        .selfGated(sink())
-                                        .latestOnly()
-                                        .audit(Audit.defaults().grace(Duration.ofMillis(100)).repairUpTo(10)))
-                        .build());
-        write(staging, "valve", "staging");
+        // An audit judges nothing while events wait, so the child has delivered them elsewhere.
+        TestDatabase database = newDatabase();
+        Fanout<Connection> elsewhere =
+                start(database, RedisSink.builder(client, "staging").build());
+        deliver(elsewhere, "valve", "staging");
+        elsewhere.close();
+        Fanout<Connection> staging = closeLater(Fanout.builder(PostgresStore.of(closeLater(database.pool(4)))).stream(
+                        "assets", s -> s.entities("asset"))
+                .child(
+                        CHILD,
+                        c -> c.of("assets")
+                                .selfGated(sink())
+                                .latestOnly()
+                                .audit(Audit.defaults()
+                                        .grace(Duration.ofMillis(100))
+                                        .repairUpTo(10)))
+                .build());
         staging.start();
 
         await().atMost(TIMEOUT)
-                .untilAsserted(() -> assertThat(staging.inspect().problems(staging.status()).toString())
+                .untilAsserted(() -> assertThat(
+                                staging.inspect().problems(staging.status()).toString())
                         .contains("nothing was repaired: the child writes nothing"));
         assertThat(value("pump")).isEqualTo("production");
     }

@@ -4,6 +4,7 @@ package dev.fanout.postgres.internal.cluster;
 import dev.fanout.FanoutException;
 import dev.fanout.internal.store.Lease;
 import dev.fanout.internal.store.Leases;
+import dev.fanout.internal.store.LocalNodes;
 import dev.fanout.postgres.internal.jdbc.MultiResults;
 import dev.fanout.postgres.internal.jdbc.NamedStatement;
 import dev.fanout.postgres.internal.jdbc.PooledConnectionRunner;
@@ -17,7 +18,6 @@ import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
-import java.time.Instant;
 import java.time.OffsetDateTime;
 import java.util.HashMap;
 import java.util.Map;
@@ -44,8 +44,6 @@ import java.util.concurrent.ConcurrentHashMap;
  * <p>No clocks are compared: nodes detect a dead peer by observing its heartbeat counter.
  */
 public final class PostgresLeases implements Leases, AutoCloseable {
-
-    private static final Set<Instant> JOINED_HERE = ConcurrentHashMap.newKeySet();
 
     private final StoreContext storeContext;
     private final PooledConnectionRunner connectionRunner;
@@ -78,16 +76,11 @@ public final class PostgresLeases implements Leases, AutoCloseable {
                 statement.setInt(4, KnownMigrations.latest());
                 try (ResultSet row = statement.executeQuery()) {
                     row.next();
-                    JOINED_HERE.add(row.getObject(2, OffsetDateTime.class).toInstant());
+                    LocalNodes.add(row.getObject(2, OffsetDateTime.class).toInstant());
                     return row.getLong(1);
                 }
             }
         });
-    }
-
-    /** Returns whether a node belongs to this process. Its time of joining identifies it, because numbers repeat between databases. */
-    public static boolean isOfThisProcess(Instant joinedAt) {
-        return JOINED_HERE.contains(joinedAt);
     }
 
     @Override
