@@ -43,7 +43,7 @@ final class DocumentEncoder {
     DocumentEncoder(
             Function<? super Event, ? extends @Nullable Object> function, JsonpMapper mapper, DocumentKeys keys) {
         this.keys = keys;
-        this.function = function;
+        this.function = event -> function.apply(event.withoutLocalHeaders());
         this.mapper = mapper;
     }
 

@@ -519,8 +519,8 @@ public final class OpenSearchSink implements Projection, Inspectable<Projection>
         }
 
         /**
-         * Sets the function that returns an entity's whole document after an event. It is not called for tombstones.
-         * If it throws, the event {@linkplain Outcome#failed fails}.
+         * Sets the function that returns an entity's whole document after an event. It is not called for tombstones,
+         * and gets no {@linkplain Event#withoutLocalHeaders() local header}. If it throws, the event {@linkplain Outcome#failed fails}.
          *
          * @param function a thread-safe function. It returns a JSON object as a {@link Payload} or a {@code String}, an
          *     object for the client's JSON mapper, or null to remove the entity from the index

@@ -5,11 +5,16 @@ import static dev.fanout.opensearch.RestApi.JSON;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.fanout.Codec;
 import dev.fanout.EntityRef;
 import dev.fanout.Event;
+import dev.fanout.Payload;
 import jakarta.json.JsonObject;
+import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
+import java.util.UUID;
 import org.junit.jupiter.api.Test;
 import org.opensearch.client.json.jackson.JacksonJsonpMapper;
 
@@ -43,6 +48,27 @@ class DocumentEncoderTest {
                 assertConsistent(custom, entity, content);
             }
         }
+    }
+
+    @Test
+    void local_headers_reach_no_document() {
+        Event event = new Event(
+                UUID.randomUUID(),
+                EntityRef.of("asset", "pump"),
+                1,
+                "asset.renamed",
+                Payload.of("1", Codec.defaultCodec()),
+                Map.of("origin", "shop", "MDC-user", "alice", "local-auth-user", "alice"),
+                Instant.EPOCH,
+                false);
+        DocumentEncoder encoder =
+                new DocumentEncoder(Event::headers, new JacksonJsonpMapper(), new DocumentKeys(null, null, null));
+
+        assertThat(encoder.content(event)).isEqualTo("{\"origin\":\"shop\"}");
+        assertThat(encoder.encode(event).ifBelow(1))
+                .asString(UTF_8)
+                .contains("shop")
+                .doesNotContain("alice");
     }
 
     private static void assertConsistent(DocumentEncoder encoder, EntityRef entity, String content) {

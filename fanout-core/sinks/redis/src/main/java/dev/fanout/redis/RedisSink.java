@@ -366,13 +366,14 @@ public final class RedisSink implements Projection, Inventory, AuditedStore {
          *
          * <p>The function is not called for tombstones. If it returns null, the entity reads as absent until a later
          * event. If it throws, the event {@linkplain Outcome#failed fails}. It must be thread-safe, and may be called
-         * more than once for an event.
+         * more than once for an event. It gets no {@linkplain Event#withoutLocalHeaders() local header}.
          *
          * @param function the function
          * @return this builder
          */
         public Builder value(Function<Event, @Nullable String> function) {
-            this.value = Objects.requireNonNull(function, "function");
+            Objects.requireNonNull(function, "function");
+            this.value = event -> function.apply(event.withoutLocalHeaders());
             return this;
         }
 

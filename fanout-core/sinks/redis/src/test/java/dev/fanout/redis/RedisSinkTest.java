@@ -9,9 +9,11 @@ import static dev.fanout.redis.Assets.events;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.fanout.Codec;
 import dev.fanout.EntityRef;
 import dev.fanout.Event;
 import dev.fanout.Outcome;
+import dev.fanout.Payload;
 import dev.fanout.Projection;
 import dev.fanout.internal.bridge.Acknowledgements;
 import dev.fanout.testkit.Events;
@@ -21,10 +23,12 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
@@ -75,6 +79,25 @@ class RedisSinkTest extends ProjectionContract {
         mendStore();
         client.close();
         admin.close();
+    }
+
+    @Test
+    void local_headers_reach_no_value() {
+        Event event = new Event(
+                UUID.randomUUID(),
+                EntityRef.of("asset", "pump"),
+                1,
+                "asset.renamed",
+                Payload.of("1", Codec.defaultCodec()),
+                Map.of("origin", "shop", "MDC-user", "alice", "local-auth-user", "alice"),
+                Instant.EPOCH,
+                false);
+        RedisSink envelopes = RedisSink.builder(client, "envelopes")
+                .value(e -> e.headers().toString())
+                .build();
+
+        assertThat(envelopes.apply(event)).isEqualTo(Outcome.applied());
+        assertThat(envelopes.get(event.entity())).contains("{origin=shop}");
     }
 
     @Override
