@@ -4,6 +4,7 @@ fanout.console:
   enabled: true
   writable: true
   show-payloads: true
+  protected-by-gateway: true # no login in this demo; see server.address
 
 # The shop has no authentication, so it accepts local connections only.
 server.address: 127.0.0.1
