@@ -311,7 +311,7 @@ class RedisOwnerTest {
 
     private String value(String id) {
         return sink().get(EntityRef.of("asset", id))
-                .map(json -> json.split("\"")[3])
+                .map(json -> json.split("\"", -1)[3])
                 .orElse("");
     }
 
