@@ -280,7 +280,7 @@ class RedisOwnerTest {
         deliver(elsewhere, "valve", "staging");
         elsewhere.close();
         Fanout<Connection> staging = closeLater(Fanout.builder(PostgresStore.of(closeLater(database.pool(4)))).stream(
-                        "assets", s -> s.entities("asset"))
+                        "assets", s -> s.entities("asset").partitions(2))
                 .child(
                         CHILD,
                         c -> c.of("assets")

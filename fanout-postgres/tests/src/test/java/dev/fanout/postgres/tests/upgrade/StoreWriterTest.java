@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.fanout.Fanout;
 import dev.fanout.Outcome;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.postgres.tests.kit.Engines;
 import dev.fanout.postgres.tests.kit.InstalledPostgres;
@@ -79,6 +80,19 @@ class StoreWriterTest {
             }
 
             assertThat(written).containsExactly("before", "first restore", "second restore");
+        }
+    }
+
+    /** The starter asks this way before the migrations, to add fields only to its own index. */
+    @Test
+    void an_unopened_store_names_its_database_as_the_marker_does(PostgresServer server) {
+        try (TestDatabase database = server.createDatabase()) {
+            deliver(database, "pump");
+            try (Storage<Connection> unopened = Storage.of(PostgresStore.of(database.dataSource()))) {
+                assertThat(owners.get())
+                        .startsWith("SOLE "
+                                + unopened.emptiedSchemas().orElseThrow().identity() + " #");
+            }
         }
     }
 
