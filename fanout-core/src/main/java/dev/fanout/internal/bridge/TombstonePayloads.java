@@ -2,10 +2,12 @@
 package dev.fanout.internal.bridge;
 
 import dev.fanout.EntityRef;
+import java.lang.reflect.AccessibleObject;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;
 import java.math.BigInteger;
+import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -87,19 +89,42 @@ public final class TombstonePayloads {
         return value;
     }
 
+    /** Uses a constructor, setters or fields that are not private, as the application's own code would. */
     private static <P> P create(Class<P> type, Map<Field, Object> values) throws ReflectiveOperationException {
         List<Field> fields = List.copyOf(values.keySet());
-        boolean hasDefault = Stream.of(type.getDeclaredConstructors()).anyMatch(one -> one.getParameterCount() == 0);
-        List<Field> parameters = hasDefault && !type.isRecord() ? List.of() : fields;
-        Constructor<P> constructor = type.getDeclaredConstructor(
-                parameters.stream().map(Field::getType).toArray(Class<?>[]::new));
-        constructor.setAccessible(true);
-        P object = constructor.newInstance(parameters.stream().map(values::get).toArray());
-        // A constructor may take the id and the tenant in the other order.
-        for (Field field : type.isRecord() ? List.<Field>of() : fields) {
-            field.setAccessible(true);
-            field.set(object, values.get(field));
+        Class<?>[] types = fields.stream().map(Field::getType).toArray(Class<?>[]::new);
+        if (Stream.of(type.getDeclaredConstructors()).anyMatch(one -> Arrays.equals(one.getParameterTypes(), types))) {
+            Constructor<P> constructor = type.getDeclaredConstructor(types);
+            // If the id and the tenant have one type, only the parameters' names tell their order.
+            boolean byName = !type.isRecord() && types.length == 2 && types[0] == types[1];
+            Object[] arguments = new Object[types.length];
+            for (int i = 0; i < arguments.length; i++) {
+                String name = byName
+                        ? constructor.getParameters()[i].getName()
+                        : fields.get(i).getName();
+                arguments[i] = values.get(fields.stream()
+                        .filter(field -> field.getName().equals(name))
+                        .findFirst()
+                        .orElseThrow());
+            }
+            return accessible(constructor).newInstance(arguments);
+        }
+        P object = accessible(type.getDeclaredConstructor()).newInstance();
+        for (Field field : fields) {
+            String name = field.getName();
+            if (!Modifier.isPrivate(field.getModifiers())) {
+                accessible(field).set(object, values.get(field));
+            } else {
+                String setter = "set" + Character.toUpperCase(name.charAt(0)) + name.substring(1);
+                accessible(type.getMethod(setter, field.getType())).invoke(object, values.get(field));
+            }
         }
         return object;
+    }
+
+    /** The class itself need not be public. */
+    private static <M extends AccessibleObject> M accessible(M member) {
+        member.setAccessible(true);
+        return member;
     }
 }

@@ -41,6 +41,32 @@ class TombstonePayloadsTest {
         int id;
     }
 
+    static final class WithSetter {
+        private String id;
+
+        public String getId() {
+            return id;
+        }
+
+        public void setId(String id) {
+            this.id = id;
+        }
+    }
+
+    static final class WithoutSetter {
+        private String id;
+
+        public String getId() {
+            return id;
+        }
+    }
+
+    @Test
+    void a_private_field_is_set_only_through_its_setter() {
+        assertThat(TombstonePayloads.of(WithSetter.class, member("42")).getId()).isEqualTo("42");
+        assertThat(TombstonePayloads.of(WithoutSetter.class, member("42"))).isNull();
+    }
+
     @Test
     void records_and_classes_get_the_id_and_the_tenant() {
         UUID uuid = UUID.randomUUID();
