@@ -677,7 +677,8 @@ public final class Fanout<T> implements AutoCloseable {
      * <p>A deletion that holds only the entity's id and tenant, or nothing, keeps its type, payload and revision, so it
      * still reaches its handler. Each of the two values may occur once, under a name that has the form of a property's. The
      * deletion loses its other headers, and gets {@code fanout-erased: kept}. Filters and upcasters apply to it as before,
-     * but {@link ChildSpec#maxAttempts} does not.
+     * but {@link ChildSpec#maxAttempts} does not. If it fails, a child or queue instance that takes tombstones receives one
+     * in its place. A rebuild replays a tombstone too, or nothing to a child that takes none and has not received the entity.
      *
      * <p>Commits in its own transactions, and waits for the entity's lock as an append does. This process need not
      * declare or run anything. Other processes drop their cached events within seconds; a delivery that is already

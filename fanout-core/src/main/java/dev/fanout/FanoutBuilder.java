@@ -42,6 +42,11 @@ public final class FanoutBuilder<T> {
             }
 
             @Override
+            public Payload nullPayload(Payload other) {
+                return other.asNull();
+            }
+
+            @Override
             public <V> FilterSet<V> newFilterSet() {
                 return new FilterIndex<>();
             }

@@ -40,6 +40,10 @@ public final class Payload {
         return new Payload(json, codec, json);
     }
 
+    Payload asNull() {
+        return of("null", codec);
+    }
+
     /** Returns an upcaster's result. The same text, as after a rename, decodes as it did before. */
     Payload upcastTo(String newJson, Codec newCodec) {
         return new Payload(newJson, newCodec, original);

@@ -3,13 +3,16 @@ package dev.fanout.internal.bridge;
 
 import dev.fanout.ChildSpec;
 import dev.fanout.Children;
+import dev.fanout.Event;
 import dev.fanout.Fanout;
 import dev.fanout.FanoutBuilder;
 import dev.fanout.Inspector;
 import dev.fanout.InstanceSpec;
+import dev.fanout.Payload;
 import dev.fanout.Queue;
 import dev.fanout.Status;
 import dev.fanout.StreamSpec;
+import dev.fanout.internal.store.Erasures;
 import dev.fanout.internal.store.Layout;
 import java.time.Duration;
 import java.util.List;
@@ -44,6 +47,9 @@ public final class EngineAccess {
 
         /** Returns whether a child has the handlers of {@link ChildSpec#on}. */
         boolean isTyped(ChildSpec<?> child);
+
+        /** Returns the payload {@code null} with the codec of another. */
+        Payload nullPayload(Payload other);
     }
 
     /**
@@ -120,6 +126,22 @@ public final class EngineAccess {
     /** Returns an empty set of filters. Its class shares the package-private JSON reader of {@code Filter}. */
     public static <V> FilterSet<V> newFilterSet() {
         return Objects.requireNonNull(bridge).newFilterSet();
+    }
+
+    /** Returns the tombstone that a kept deletion would otherwise have become. */
+    public static Event tombstone(Event kept) {
+        return new Event(
+                kept.id(),
+                kept.entity(),
+                kept.version(),
+                kept.entity().type() + ".deleted",
+                Objects.requireNonNull(bridge).nullPayload(kept.payload()),
+                Map.of(Erasures.HEADER, "true"),
+                kept.occurredAt(),
+                true,
+                kept.incarnation(),
+                kept.tenantSequence(),
+                kept.replayed());
     }
 
     /** Returns whether a child has typed handlers, or a projection that is a {@link TypeRouting}. */

@@ -4,13 +4,16 @@ package dev.fanout.internal.consumer;
 import dev.fanout.Event;
 import dev.fanout.Queue.Item;
 import dev.fanout.Settings;
+import dev.fanout.internal.bridge.EngineAccess;
 import dev.fanout.internal.log.QueueItemEventCache;
 import dev.fanout.internal.log.QueueItemEventCache.Found;
 import dev.fanout.internal.log.WithdrawnEvents;
 import dev.fanout.internal.store.Claims.Claim;
 import dev.fanout.internal.store.Claims.Holding;
 import dev.fanout.internal.store.Claims.InstanceQueue;
+import dev.fanout.internal.store.Erasures;
 import dev.fanout.internal.store.LogRecord;
+import dev.fanout.internal.store.Queues;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -33,6 +36,7 @@ final class ItemLoader {
     private final String queue;
     private final QueueItemEventCache itemEventCache;
     private final WithdrawnEvents documents;
+    private final Queues queues;
     private final ItemSettler settler;
     private final Settings settings;
 
@@ -40,11 +44,13 @@ final class ItemLoader {
             String queue,
             QueueItemEventCache itemEventCache,
             WithdrawnEvents documents,
+            Queues queues,
             ItemSettler settler,
             Settings settings) {
         this.queue = queue;
         this.itemEventCache = itemEventCache;
         this.documents = documents;
+        this.queues = queues;
         this.settler = settler;
         this.settings = settings;
     }
@@ -59,7 +65,7 @@ final class ItemLoader {
                 .mapToObj(i ->
                         new ClaimedItem(queue, line, got.get(i), events.get(i).event()))
                 .toList();
-        return read(got, Map.of(line.no(), line), () -> ClaimedItem.received(items, documents));
+        return read(got, Map.of(line.no(), line), () -> received(items));
     }
 
     /** Returns the items of some claims on the given instances. */
@@ -88,7 +94,7 @@ final class ItemLoader {
                 (found.unreadable().contains(eventKey) ? unreadable : gone).add(claim);
             }
         }
-        List<Item> items = read(got, names, () -> ClaimedItem.received(stored, documents));
+        List<Item> items = read(got, names, () -> received(stored));
         // A server that is short of memory fails every read. That counts against an event only if it persists.
         boolean countsAsFailure = found.others()
                 || unreadable.stream()
@@ -109,6 +115,22 @@ final class ItemLoader {
             // Deliver the readable items. The others return when their lease expires.
         }
         return items;
+    }
+
+    private List<Item> received(List<ClaimedItem> items) {
+        return ClaimedItem.received(items.stream().map(this::replaceDeletion).toList(), documents);
+    }
+
+    /** A kept deletion that fails would block the erasure, so it returns as a tombstone if the instance takes those. */
+    private ClaimedItem replaceDeletion(ClaimedItem item) {
+        if (item.attempt() == 1 || !Erasures.isKept(item.event())) {
+            return item;
+        }
+        Event tombstone = EngineAccess.tombstone(item.event());
+        boolean takesTombstones = queues.list(queue, item.tenant(), Integer.MAX_VALUE).stream()
+                .anyMatch(one -> one.spec().id().equals(item.instance())
+                        && one.spec().filter().passesType(tombstone.type()));
+        return takesTombstones ? item.with(tombstone) : item;
     }
 
     /** Runs a query. On failure, releases the claims so that they need not wait for their lease to expire. */

@@ -118,6 +118,10 @@ public record ChildFilterRunner(
                 if (!mayExamine(record, time)) {
                     return new FilterResult(examined.subList(0, i), failures, null);
                 }
+                if (tombstoneRouter != null && tombstoneRouter.isNeedless(record)) {
+                    settled.put(record.position(), Disposition.FILTERED);
+                    continue;
+                }
                 boolean isWithdrawn = documents != null && documents.isWithdrawn(record);
                 LogRecord accepted;
                 try {

@@ -7,6 +7,7 @@ import dev.fanout.Filter;
 import dev.fanout.internal.bridge.EngineAccess;
 import dev.fanout.internal.store.Cursors.Gate;
 import dev.fanout.internal.store.Cursors.ParkedRecord;
+import dev.fanout.internal.store.Erasures;
 import dev.fanout.internal.store.Erasures.OfChild;
 import dev.fanout.internal.store.Layout.Attachment;
 import dev.fanout.internal.store.LogRecord;
@@ -93,7 +94,7 @@ public final class ChildTombstoneRouter {
         declinable.values().removeIf(position -> position < cursor);
         declined.values().removeIf(position -> position < cursor);
         Set<Long> erased = records.stream()
-                .filter(record -> record.event().erased())
+                .filter(record -> Erasures.covers(record.event()))
                 .map(LogRecord::entityNo)
                 .collect(Collectors.toSet());
         if (isQueue || erased.isEmpty()) {
@@ -139,6 +140,21 @@ public final class ChildTombstoneRouter {
             declinable.merge(entity, tombstone.position(), Math::max);
         }
         return true;
+    }
+
+    /** Returns whether a record is a replayed kept deletion of an entity of which the child has received nothing. */
+    boolean isNeedless(LogRecord record) {
+        if (!record.event().replayed() || !Erasures.isKept(record.event())) {
+            return false;
+        }
+        long entity = record.entityNo();
+        OfChild known = evidence.get(entity);
+        return known != null
+                && !known.received()
+                && !known.unrecorded()
+                && !accepted.containsKey(entity)
+                && !declinable.containsKey(entity)
+                && gates.getOrDefault(entity, Gate.OPEN).version() == 0;
     }
 
     /** The tombstones before the deletion leave the report to the last one, which passes unless the child has received the deletion. */

@@ -28,6 +28,11 @@ public interface Erasures {
         return event.deleted() && event.headers().containsKey(HEADER);
     }
 
+    /** Returns whether an event is a kept deletion. */
+    static boolean isKept(Event event) {
+        return covers(event) && !event.erased();
+    }
+
     /**
      * The result of {@link #erase}.
      *

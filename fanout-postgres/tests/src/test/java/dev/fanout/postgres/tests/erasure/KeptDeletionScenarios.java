@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.fanout.Append;
 import dev.fanout.ChildSpec;
+import dev.fanout.ConsumerSpec;
 import dev.fanout.EntityRef;
 import dev.fanout.Event;
 import dev.fanout.EventType;
@@ -14,6 +15,7 @@ import dev.fanout.Fanout;
 import dev.fanout.FanoutBuilder;
 import dev.fanout.Filter;
 import dev.fanout.InstanceSpec;
+import dev.fanout.Outcome;
 import dev.fanout.Rebuild;
 import dev.fanout.Status;
 import dev.fanout.Store;
@@ -74,7 +76,7 @@ abstract class KeptDeletionScenarios<T> {
     }
 
     @Test
-    void an_applied_deletion_runs_again_only_in_a_rebuild() throws Exception {
+    void an_applied_deletion_runs_again_neither_after_an_erasure_nor_in_a_rebuild() throws Exception {
         UnaryOperator<ChildSpec<T>> child = c -> c.onReset(tx -> closures.clear())
                 .on(MOVED, (moved, event, tx) -> {})
                 .on(CLOSED, (closed, event, tx) -> closures.add(closed));
@@ -92,7 +94,7 @@ abstract class KeptDeletionScenarios<T> {
         assertThat(fanout.rebuilds().await("addresses", PATIENCE, progress -> {}))
                 .map(Rebuild::state)
                 .contains(Rebuild.State.DONE);
-        assertThat(closures).containsExactly(new Closed(42));
+        assertThat(closures).isEmpty();
         assertThat(unhandled(fanout)).isEmpty();
     }
 
@@ -252,6 +254,72 @@ abstract class KeptDeletionScenarios<T> {
                 assertThat(types).containsExactly(first, "customer.deleted");
             });
         });
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void a_blocking_deletion_becomes_a_tombstone(boolean transactional) throws Exception {
+        Fanout<T> fanout = open(shop(c -> transactional
+                ? c.maxAttempts(1)
+                        .on(MOVED, (moved, event, tx) -> addresses.put(42L, moved.address()))
+                        .on(CLOSED, (closed, event, tx) -> refuse())
+                        .on(DELETED, (gone, event, tx) -> addresses.remove(gone.customerId()))
+                : moving(c.maxAttempts(1))
+                        .on(CLOSED, (closed, event) -> refuse())
+                        .on(DELETED, (gone, event) -> addresses.remove(gone.customerId()))));
+        append(fanout, moved().event(CLOSED, new Closed(42)));
+        fanout.start();
+        eventually(() -> assertThat(fanout.children().parked("addresses", 9)).hasSize(1));
+        assertThat(addresses).hasSize(1);
+
+        fanout.erase(ADA);
+
+        eventually(() -> assertThat(addresses).isEmpty());
+        eventually(() -> assertThat(fanout.children().parked("addresses", 9)).isEmpty());
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void a_blocking_item_becomes_a_tombstone_if_its_instance_takes_those(boolean takesAll) throws Exception {
+        Fanout<T> fanout = open(shop(ChildSpec::queue));
+        var queue = fanout.queue("addresses");
+        queue.register(InstanceSpec.of("default").filter(takesAll ? Filter.anyType() : Filter.of(CLOSED)));
+        fanout.start();
+        fanout.awaitApplied(fanout.inTransaction(tx -> fanout.append(tx, closed())), PATIENCE);
+        fanout.erase(ADA);
+        List<String> types = new CopyOnWriteArrayList<>();
+
+        queue.consume(ConsumerSpec.of(item -> {
+            types.add(item.event().type());
+            return types.size() == 1 ? Outcome.failed(new IllegalStateException("refused")) : Outcome.applied();
+        }));
+
+        String second = takesAll ? DELETED.name() : CLOSED.name();
+        eventually(() -> assertThat(types).containsExactly(CLOSED.name(), second, DELETED.name()));
+    }
+
+    @Test
+    void a_rebuild_replays_a_kept_deletion_as_a_tombstone() throws Exception {
+        AtomicInteger open = new AtomicInteger();
+        Fanout<T> fanout = open(shop(c -> c.onReset(tx -> open.set(0))
+                .on(MOVED, (moved, event, tx) -> open.incrementAndGet())
+                .on(CLOSED, (closed, event, tx) -> open.decrementAndGet())
+                .on(DELETED, (gone, event, tx) -> {})));
+        append(fanout, moved().event(CLOSED, new Closed(42)));
+        append(fanout, Append.to(EntityRef.of("customer", "43")).event(MOVED, new Moved(43, "Paris")));
+        start(fanout).erase(ADA);
+
+        fanout.rebuilds().start("addresses");
+
+        assertThat(fanout.rebuilds().await("addresses", PATIENCE, progress -> {}))
+                .map(Rebuild::state)
+                .contains(Rebuild.State.DONE);
+        assertThat(open).hasValue(1);
+        assertThat(unhandled(fanout)).isEmpty();
+    }
+
+    private static void refuse() {
+        throw new IllegalStateException("refused");
     }
 
     private ChildSpec<T> moving(ChildSpec<T> child) {
