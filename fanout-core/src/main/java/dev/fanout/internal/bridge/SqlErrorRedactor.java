@@ -59,6 +59,16 @@ public final class SqlErrorRedactor {
     /** Starts a further field of the driver's message: in any language, or in English after the lines were joined. */
     private static final Pattern FIELD = Pattern.compile("\n {2}\\p{L}[^\n:：]{0,20}[:：]|\\s(?:Detail|Hint|Where): ");
 
+    /** The exact words of the driver, Spring or the server. An application's own message may have a severity too. */
+    private static final Pattern SQL_WORDING = Pattern.compile("(?s)PSQLException: |getNextException"
+            + "|\\bSQL \\[.*\\]; ERROR: |(?:Statement|Connection)Callback; |could not execute \\w+ \\[|PL/pgSQL function "
+            + "|Batch entry \\d+ (?:(?i:insert into|update \\S+ set|delete from|merge into) |.* was aborted: )"
+            + "|\n {2}(?:D[eé]tt?a[gil]\\p{L}+|Hint|Where|Position|Wobei|Où|Dove|Onde|Szczegóły|Ayrıntı"
+            + "|[\\p{IsCyrillic}\\p{IsHan}]+) ?[:：]"
+            + "|invalid input (?:syntax|value) for |violates [\\w -]{1,12} constraint|violates check option"
+            + "|field value out of range: |is out of range for type |syntax error (?:at or near|in ts\\w+:) \""
+            + "|malformed \\w+ literal: \"|ERROR: invalid value \".*\" for \"|time zone \".*\" not recognized");
+
     private static final Pattern RAISE_CONTEXT = Pattern.compile("PL/pgSQL.{0,500}(?:RAISE|ASSERT)");
 
     /** Occurs in a message that quotes only names, or that this class has written. */
@@ -100,12 +110,12 @@ public final class SqlErrorRedactor {
             }
         }
         copies.remove("");
-        return replace(text, List.copyOf(copies.entrySet()));
+        return copies.isEmpty() ? redact(text) : replace(text, List.copyOf(copies.entrySet()));
     }
 
     private static String replace(String text, List<Map.Entry<String, String>> copies) {
         if (copies.isEmpty()) {
-            return redact(text);
+            return withoutErrorValues(withoutLiterals(text));
         }
         String original = copies.get(0).getKey();
         List<Map.Entry<String, String>> shorter = copies.subList(1, copies.size());
@@ -119,14 +129,21 @@ public final class SqlErrorRedactor {
         return result + replace(text.substring(from), shorter);
     }
 
-    /** Removes values from the statements and PostgreSQL errors that a text repeats, if it has their usual form. */
+    /** Removes values from the statements and PostgreSQL errors that a text repeats, if it has their exact wording. */
     public static String redact(String text) {
-        String rest = JDBI_ARGUMENTS.matcher(text).replaceFirst("");
-        rest = BATCH.matcher(rest).replaceAll("$1$2...");
-        rest = STATEMENT
-                .matcher(rest)
+        String rest = withoutLiterals(text);
+        return SQL_WORDING.matcher(text).find() ? withoutErrorValues(rest) : rest;
+    }
+
+    private static String withoutLiterals(String text) {
+        return STATEMENT
+                .matcher(JDBI_ARGUMENTS.matcher(text).replaceFirst(""))
                 .replaceAll(statement -> Matcher.quoteReplacement(
                         FROM_FIRST_LITERAL.matcher(statement.group()).replaceFirst("...")));
+    }
+
+    private static String withoutErrorValues(String text) {
+        String rest = BATCH.matcher(text).replaceAll("$1$2...");
         Matcher severity = SEVERITY.matcher(rest);
         if (!severity.find()) {
             return rest;
@@ -172,7 +189,7 @@ public final class SqlErrorRedactor {
                 return "a batch failed: " + describe(reason(error));
             }
             if (!isOtherDataError(error) || SEVERITY.matcher(whole).lookingAt()) {
-                return redact(whole);
+                return withoutErrorValues(withoutLiterals(whole));
             }
             // R2DBC passes on the message of a violation alone, which has only names in double quotes.
             boolean namesOnly = state(error).startsWith("23") && whole.chars().noneMatch(c -> "'(:".indexOf(c) >= 0);

@@ -26,6 +26,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.postgresql.util.PSQLException;
 import org.postgresql.util.ServerErrorMessage;
 import org.springframework.jdbc.core.JdbcTemplate;
@@ -172,6 +173,20 @@ class SqlErrorRedactionTest {
         assertThat(RedactedException.of(failure, UnaryOperator.identity())).isSameAs(failure);
         assertThat(Fanout.describeFailure(failure))
                 .contains("\"stret\" does not exist", "address.street", "where city = ?");
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "partner answered VALIDATION_ERROR: field 'zip' is missing, code=E42 (permanent)",
+                "ERROR: {\"code\":\"card_declined\",\"retry\":false}",
+                "SMTP ERROR: status: 550 mailbox unknown",
+                "Batch entry 3 of the SEPA file has no IBAN",
+                "502 from gateway. ERROR: upstream failed Hint: rotate the key"
+            })
+    void a_message_of_the_application_stays_whole(String message) {
+        assertThat(Fanout.describeFailure(new IllegalStateException(message))).contains(message);
+        assertThat(FailurePolicy.describe(Outcome.park(message))).isEqualTo(message);
     }
 
     @Test
