@@ -12,6 +12,7 @@ import dev.fanout.internal.store.Withdrawals;
 import dev.fanout.internal.store.Withdrawals.Reader;
 import dev.fanout.internal.store.Withdrawals.Withdrawal;
 import dev.fanout.internal.topology.ChildFilter;
+import dev.fanout.internal.upcast.Upcasters;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -35,6 +36,7 @@ public final class ChildWithdrawalRouter {
     private final OwnedPartition partition;
     private final Attachment attachment;
     private final CursorState cursor;
+    private final Upcasters upcasters;
     private final LongPredicate isInWindow;
     private final WithdrawnEvents documents;
     private final boolean isQueue;
@@ -43,16 +45,22 @@ public final class ChildWithdrawalRouter {
     private final Map<Long, Admitted> admitted = new HashMap<>();
 
     private final List<Withdrawal> unstored = new ArrayList<>();
+    private ChildFilter pageFilter = ChildFilter.ALL;
     private Set<Long> entities = Set.of();
     private Set<Withdrawal> stored = Set.of();
     private Map<Long, Long> held = Map.of();
     private Map<Long, Gate> gates = Map.of();
 
     public ChildWithdrawalRouter(
-            OwnedPartition partition, ChildSpec<?> spec, CursorState cursor, LongPredicate isInWindow) {
+            OwnedPartition partition,
+            ChildSpec<?> spec,
+            CursorState cursor,
+            Upcasters upcasters,
+            LongPredicate isInWindow) {
         this.partition = partition;
         this.attachment = partition.attachment();
         this.cursor = cursor;
+        this.upcasters = upcasters;
         this.isInWindow = isInWindow;
         this.documents = new WithdrawnEvents(partition.storage());
         this.isQueue = spec.kind() == ChildSpec.Kind.QUEUE;
@@ -77,6 +85,7 @@ public final class ChildWithdrawalRouter {
                         .flatMap(record -> withdrawalsOf(record).stream())
                         .toList());
         held = documents.stored().held(attachment, entities);
+        pageFilter = filter;
         gates = cursor.gates(entities);
         return true;
     }
@@ -122,7 +131,10 @@ public final class ChildWithdrawalRouter {
         long version = record.event().version();
         Long known = held.get(record.entityNo());
         Gate gate = gates.getOrDefault(record.entityNo(), Gate.OPEN);
-        if (known == null || version <= gate.version()) {
+        // A filter that rejects the saved type holds no document, even if the gates cannot tell.
+        if (known == null
+                || version <= gate.version()
+                || !upcasters.passesSaved(record.event(), pageFilter::passesType)) {
             return false;
         }
         Admitted last = isQueue ? null : admitted.get(record.entityNo());

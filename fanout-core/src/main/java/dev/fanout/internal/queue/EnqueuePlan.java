@@ -271,7 +271,10 @@ final class EnqueuePlan {
         if (!withdrawals.covers(record)) {
             return !record.withdrawn() && passes(instance, record) ? record : null;
         }
-        boolean holds = withdrawals.holds(instance, record);
+        // A filter that rejects the saved type holds no document, even if the receipts cannot tell.
+        boolean holds = withdrawals.holds(instance, record)
+                && upcasters.passesSaved(
+                        record.event(), type -> instance.filter().passesType(type) && childFilter.passesType(type));
         if (record.withdrawn() || (holds && record.event().deleted())) {
             return holds ? record : null;
         }

@@ -17,6 +17,8 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.Predicate;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -206,6 +208,13 @@ public final class Upcasters {
             last = at.type();
         }
         return last;
+    }
+
+    /** Returns whether a test of types accepts the saved documents of an event's entity, under any name that they get. */
+    public boolean passesSaved(Event document, Predicate<String> passesType) {
+        String saved = document.entity().type() + ".saved";
+        return IntStream.rangeClosed(1, currentRevision(saved))
+                .anyMatch(revision -> passesType.test(finalType(saved, revision)));
     }
 
     /** Returns each renamed type with the type that its events finally get. */

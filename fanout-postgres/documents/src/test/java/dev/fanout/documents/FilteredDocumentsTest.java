@@ -430,6 +430,38 @@ class FilteredDocumentsTest {
     }
 
     @Test
+    void a_filter_for_deletions_alone_gets_none_for_a_live_document() {
+        Sink purge = new Sink();
+        Filter deletions = Filter.type("item.deleted");
+        ChildSpec<Connection> spec = ChildSpec.<Connection>named("purge")
+                .of("item")
+                .filter(deletions)
+                .projection(purge);
+        try (Node node = start(
+                ITEMS,
+                b -> b.child("purge", c -> spec)
+                        .child("jobs", c -> c.of("item").queue())
+                        .child("purges", c -> c.of("item").filter(deletions).queue()))) {
+            change(node, "select 1", "purge", "jobs", "purges");
+            node.fanout.children().detach("purge");
+            node.fanout.children().attach(spec);
+            Queue jobs = node.fanout.queue("jobs");
+            Queue purges = node.fanout.queue("purges");
+            jobs.register(InstanceSpec.of("hook").filter(deletions));
+            purges.register(InstanceSpec.of("hook"));
+            // A receipt makes the store answer as it does after a history window has pruned the document.
+            database.execute("insert into fanout.queue_receipt (instance, entity_no, tenant)"
+                    + " select i.no, e.no, e.tenant from fanout.queue_instance i join fanout.entity e using (tenant)");
+
+            change(node, EDIT, "purge", "jobs", "purges");
+            change(node, "delete from item where id = 1", "purge", "jobs", "purges");
+
+            assertThat(List.of(purge, drain(jobs, "hook"), drain(purges, "hook")))
+                    .allSatisfy(sink -> assertThat(sink.log()).containsExactly("deleted 1 v3"));
+        }
+    }
+
+    @Test
     void a_verification_expects_the_deletion() throws Exception {
         Sink sink = new Sink();
         Map<EntityRef, Long> held = new ConcurrentHashMap<>();
