@@ -35,7 +35,8 @@ final class ChildProblemFinder {
         this.parked = new ParkedProblemFinder(store, survey);
     }
 
-    List<Problem> find(Attachment attachment, List<Status.Child> partitions) {
+    /** A {@code refusal} says that the child writes nothing, because another database owns its store. */
+    List<Problem> find(Attachment attachment, List<Status.Child> partitions, Optional<Problem> refusal) {
         Optional<Rebuild> rebuild = survey.layout().rebuilds().stream()
                 .filter(running -> running.child().equals(attachment.child()))
                 .findFirst()
@@ -44,18 +45,19 @@ final class ChildProblemFinder {
         boolean isStrict = live.stream().anyMatch(node -> Announcements.hasStrictOrder(node, attachment.declared()));
         ChildStatus child = new ChildStatus(attachment, partitions, rebuild, isStrict);
         Optional<Problem> rebuildFailure = rebuilds.rebuildFailure(child);
-        // A rebuild in place stops delivery, so its failure is the whole explanation of the lag.
+        // A rebuild in place stops delivery, so its failure is the whole explanation of the lag. So is a refusal.
+        boolean isExplained = refusal.isPresent() || (rebuildFailure.isPresent() && child.isRebuiltInPlace());
         Optional<Problem> delivery = deliveries
                 .delivery(child)
-                .filter(found -> rebuildFailure.isEmpty()
-                        || !child.isRebuiltInPlace()
+                .filter(found -> !isExplained
                         || !(ProblemKind.STUCK.is(found)
                                 || ProblemKind.LATE.is(found)
                                 || ProblemKind.isFailing(found)));
         List<Problem> problems = Stream.of(
                         rebuildFailure,
                         delivery,
-                        deliveries.retention(child, rebuildFailure.or(() -> delivery)),
+                        deliveries.retention(
+                                child, refusal.or(() -> rebuildFailure).or(() -> delivery)),
                         rebuilds.incomplete(child),
                         rebuilds.postponedSwitch(child),
                         parked.orderNotStrict(child),

@@ -84,6 +84,16 @@ public abstract class ManagedStore {
         this.ownership = new StoreOwnership(this, description, isShared);
     }
 
+    /** Completes the remedy "Give this environment its own store". */
+    protected String howToSeparate() {
+        return "use another sink name or another server";
+    }
+
+    /** Names the settings that declare a shared store. */
+    protected String howToShare() {
+        return "shared() on the sink";
+    }
+
     /** Returns the store of a declared projection, if it has registered one. */
     public static Optional<ManagedStore> of(@Nullable Object projection) {
         Object sink = projection instanceof Forwarding forwarding ? forwarding.delegate() : projection;

@@ -33,6 +33,7 @@ import org.jspecify.annotations.Nullable;
 public final class StoreOwnership {
 
     private static final int ATTEMPTS = 5;
+    private static final String REFUSED = "the child writes nothing, because ";
 
     private final ManagedStore store;
     private final String description;
@@ -218,18 +219,23 @@ public final class StoreOwnership {
                         : "another database or a test has used " + description;
         Problem problem = ProblemKind.FOREIGN_STORE.problem(
                 child,
-                "the child writes nothing, because " + why,
+                REFUSED + why,
                 (isEmptied ? "If that database no longer uses the store, restart this process. " : "")
-                        + "Give this environment its own store (in Spring Boot, fanout.index-prefix renames the indexes)."
-                        + " If this database has replaced the other, run `fanout upgraded` after a move, or `fanout restored`"
+                        + "Give this environment its own store: " + store.howToSeparate() + "."
+                        + " The following commands let this database overwrite the other database's data."
+                        + " Only if it has replaced the other, run `fanout upgraded` after a move, or `fanout restored`"
                         + " after a restore. To replace the store's content too, run `fanout rebuild --force "
                         + RemedyText.argument(child) + "` (the option FORCE). " + sharing());
         return new Verdict(false, others, Optional.of(problem));
     }
 
-    private static String sharing() {
-        return "Shards and databases per tenant must each declare shared() on the sink, or"
-                + " fanout.opensearch.<name>.shared=true.";
+    private String sharing() {
+        return "Shards and databases per tenant must each declare " + store.howToShare() + ".";
+    }
+
+    /** Returns whether a problem says that its child writes nothing. Several databases that all write have the same kind. */
+    public static boolean isRefusal(Problem problem) {
+        return ProblemKind.FOREIGN_STORE.is(problem) && problem.cause().startsWith(REFUSED);
     }
 
     /** Returns whether a marker's text names writers, and this database is not among them. */

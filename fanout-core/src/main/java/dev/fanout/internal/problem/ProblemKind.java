@@ -150,11 +150,11 @@ public enum ProblemKind {
             Remedy: Check that nothing else feeds the store, then run `fanout rebuild CHILD`."""),
     FOREIGN_STORE(Rule.ERROR_BUT_HEALTHY, """
             The child writes nothing and keeps its position, because [another database
-            owns](opensearch.md#environments-and-tests) its index or its keys in Redis. Or several databases wrote there before
+            owns](opensearch.md#environments-and-tests) its index or Redis keys. Or several databases wrote there before
             the upgrade, and all still do.
-            Remedy: Give each environment its own store, as with `fanout.index-prefix`. If this database has replaced the
-            owner, run `fanout upgraded` or `fanout restored`. To replace the store's content too, run `fanout rebuild CHILD
-            --force`. Shards and databases per tenant declare `shared()`."""),
+            Remedy: Give each environment its own store: `fanout.index-prefix` for OpenSearch, another sink name or server for
+            Redis. Only if this database has replaced the owner, run `fanout upgraded`, `fanout restored` or `fanout rebuild
+            CHILD --force`: they overwrite the owner's data. Shards and databases per tenant declare `shared()`."""),
     STORE_UNCHECKED(Rule.RUNTIME_WARNING, """
             `storeId()` fails, so fanout cannot tell whether the store was emptied.
             Remedy: Check the connection to the store, and the account's permissions."""),

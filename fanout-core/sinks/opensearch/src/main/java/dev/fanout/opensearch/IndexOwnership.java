@@ -54,6 +54,16 @@ final class IndexOwnership extends ManagedStore {
     }
 
     @Override
+    protected String howToSeparate() {
+        return "use another index or another cluster (in Spring Boot, fanout.index-prefix renames the indexes)";
+    }
+
+    @Override
+    protected String howToShare() {
+        return "shared() on the sink, or fanout.opensearch.<name>.shared=true";
+    }
+
+    @Override
     public void bind(Child child) {
         this.child = child;
         indexes.child = child.name();

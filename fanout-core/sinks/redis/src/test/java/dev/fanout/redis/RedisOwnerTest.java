@@ -9,6 +9,7 @@ import dev.fanout.Append;
 import dev.fanout.Audit;
 import dev.fanout.EntityRef;
 import dev.fanout.Fanout;
+import dev.fanout.LagLimits;
 import dev.fanout.Rebuild;
 import dev.fanout.Rebuilds.Option;
 import dev.fanout.Settings;
@@ -84,7 +85,18 @@ class RedisOwnerTest {
         Problem problem = awaitError(staging, "writes nothing");
         assertThat(problem.severity()).isEqualTo(Status.Severity.ERROR);
         assertThat(problem.remedy())
-                .contains("own store", "fanout upgraded", "fanout restored", "rebuild --force cache", "shared()");
+                .contains("own store", "fanout upgraded", "fanout restored", "rebuild --force cache", "shared()")
+                .contains("another sink name or another server", "overwrite the other database's data")
+                .doesNotContain("index-prefix", "opensearch");
+        Status stuck = await().atMost(TIMEOUT)
+                .until(
+                        staging::status,
+                        status -> status.children().stream()
+                                .anyMatch(child -> child.lag().state() == Status.State.STUCK));
+        assertThat(staging.inspect().problems(stuck))
+                .filteredOn(found -> found.subject().equals(CHILD))
+                .extracting(Problem::kind)
+                .containsExactly("foreign_store");
         assertThatThrownBy(() -> staging.rebuilds().start(CHILD)).hasMessageContaining("another database owns");
         Verified.Mismatch excess = new Verified.Mismatch(Verified.Kind.EXCESS, EntityRef.of("asset", "valve"), 0, 0);
         assertThatThrownBy(() -> staging.children().repair(CHILD, same, excess))
@@ -322,6 +334,7 @@ class RedisOwnerTest {
                         .heartbeatInterval(Duration.ofMillis(300))
                         .leaseLength(Duration.ofSeconds(3))
                         .retryBackoffCap(Duration.ofSeconds(1)))
+                .lagLimits(LagLimits.defaults().late(Duration.ofSeconds(1)).stuck(Duration.ofSeconds(2)))
                 .stream("assets", s -> s.entities("asset").partitions(2))
                 .child(CHILD, c -> c.of("assets").selfGated(sink))
                 .build());
