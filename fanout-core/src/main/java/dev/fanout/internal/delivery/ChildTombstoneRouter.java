@@ -17,6 +17,7 @@ import dev.fanout.internal.topology.ErasedTypeMatcher;
 import dev.fanout.internal.upcast.Upcasters;
 import java.time.Instant;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -56,6 +57,9 @@ public final class ChildTombstoneRouter {
 
     /** Likewise for the tombstones that passed as a precaution and that no filter types could be tested for. */
     private final Map<Long, Long> declinable = new HashMap<>();
+
+    /** The entities that await their last tombstone, and of which only a parked event showed that the child may hold them. */
+    private final Set<Long> yielded = new HashSet<>();
 
     private final Map<Long, Long> declined = new HashMap<>();
     private Map<Long, OfChild> evidence = Map.of();
@@ -121,9 +125,14 @@ public final class ChildTombstoneRouter {
         OfChild known = evidence.get(entity);
         Accepted last = accepted.get(entity);
         long received = Math.max(gates.getOrDefault(entity, Gate.OPEN).version(), last == null ? 0 : last.version());
-        if (known == null || known.received() || received > 0) {
+        boolean hasYielded = yielded.remove(entity);
+        if (known == null || known.received() || received > 0 || hasYielded) {
             declinable.remove(entity);
-            return known == null || !yieldsToDeletion(tombstone.event(), known, received, filter);
+            boolean yields = known != null && yieldsToDeletion(tombstone.event(), known, received, filter);
+            if (yields && received == 0) {
+                yielded.add(entity);
+            }
+            return !yields;
         }
         // MUST pass the last tombstone after an earlier one: a store that compares versions ignores those that it has.
         boolean mayHold = known.unrecorded() || declinable.containsKey(entity) || mayBeUntracked(tombstone, known);
@@ -163,7 +172,7 @@ public final class ChildTombstoneRouter {
         return routesByType
                 && known.keptDeletion()
                 && !filter.passesType(tombstone.type())
-                && (tombstone.version() < deletion ? received > 0 : received == deletion);
+                && (tombstone.version() < deletion || received == deletion);
     }
 
     private boolean couldPassAnotherRelease(ErasedTypeMatcher matcher, OfChild known) {

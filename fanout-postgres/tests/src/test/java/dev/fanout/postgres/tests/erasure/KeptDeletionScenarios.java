@@ -188,6 +188,34 @@ abstract class KeptDeletionScenarios<T> {
         assertThat(unhandled(fanout)).isEmpty();
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"failing", "parked", "rejected"})
+    void an_entity_whose_first_event_fails_is_reported_only_without_its_deletion(String kind) throws Exception {
+        AtomicInteger calls = new AtomicInteger();
+        Filter filter = kind.equals("rejected")
+                ? Filter.anyType().where("payload.address").equalTo("London")
+                : Filter.anyType();
+        Fanout<T> fanout = open(shop(c -> c.noRetryOn(IllegalArgumentException.class)
+                .filter(filter)
+                .on(MOVED, (moved, event) -> {
+                    calls.incrementAndGet();
+                    throw kind.equals("failing") ? new IllegalStateException("no") : new IllegalArgumentException("no");
+                })
+                .on(CLOSED, (closed, event) -> closures.add(closed))));
+        append(fanout, moved());
+        fanout.start();
+        eventually(() -> assertThat(calls).hasPositiveValue());
+        eventually(() -> assertThat(fanout.children().parked("addresses", 9)).hasSize(kind.equals("failing") ? 0 : 1));
+        append(fanout, closed());
+
+        fanout.erase(ADA);
+
+        eventually(() -> assertThat(fanout.children().parked("addresses", 9)).isEmpty());
+        Drained.await(fanout, PATIENCE);
+        assertThat(closures).hasSize(kind.equals("rejected") ? 0 : 1);
+        assertThat(unhandled(fanout)).hasSize(kind.equals("rejected") ? 1 : 0);
+    }
+
     @Test
     void a_kept_deletion_is_retried_beyond_the_limit() throws Exception {
         AtomicInteger calls = new AtomicInteger();
