@@ -8,6 +8,8 @@ import dev.fanout.spring.boot.internal.ConditionalOnSwitch;
 import dev.fanout.spring.boot.internal.console.ConsoleProperties;
 import dev.fanout.spring.boot.internal.console.ConsoleRuntimeHints;
 import dev.fanout.spring.boot.internal.console.ConsoleServlet;
+import jakarta.servlet.Filter;
+import java.util.Objects;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.InitializingBean;
@@ -18,11 +20,13 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingClas
 import org.springframework.boot.autoconfigure.condition.ConditionalOnNotWebApplication;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnWebApplication;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
+import org.springframework.boot.web.servlet.FilterRegistrationBean;
 import org.springframework.boot.web.servlet.ServletRegistrationBean;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.ImportRuntimeHints;
 import org.springframework.context.annotation.Lazy;
+import org.springframework.core.Ordered;
 import org.springframework.util.function.SingletonSupplier;
 
 /**
@@ -94,6 +98,15 @@ public final class FanoutConsoleAutoConfiguration {
             return new ServletRegistrationBean<>(
                     new ConsoleServlet(SingletonSupplier.of(console::getObject), properties),
                     properties.mountPath() + "/*");
+        }
+
+        @Bean
+        FilterRegistrationBean<Filter> fanoutConsolePathFilter(ServletRegistrationBean<ConsoleServlet> console) {
+            var registration = new FilterRegistrationBean<>(
+                    Objects.requireNonNull(console.getServlet()).pathFilter());
+            registration.setUrlPatterns(console.getUrlMappings());
+            registration.setOrder(Ordered.HIGHEST_PRECEDENCE);
+            return registration;
         }
     }
 }

@@ -3,6 +3,7 @@ package dev.fanout.spring.boot.internal.console;
 
 import dev.fanout.console.Console;
 import dev.fanout.console.Console.HostCsrf;
+import jakarta.servlet.Filter;
 import jakarta.servlet.http.HttpServlet;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
@@ -44,9 +45,34 @@ public final class ConsoleServlet extends HttpServlet {
 
     @Override
     protected void service(HttpServletRequest request, HttpServletResponse response) throws IOException {
+        send(admits(request) ? console.get().handle(convert(request)) : forbidden(), request, response);
+    }
+
+    /**
+     * Returns a filter that refuses other spellings of the console's path, such as {@code /fanout;x}. It MUST precede Spring
+     * Security, which throws for them. So it knows only the roles that the container has granted.
+     */
+    public Filter pathFilter() {
+        return (received, response, chain) -> {
+            HttpServletRequest request = (HttpServletRequest) received;
+            if ((request.getRequestURI() + "/").startsWith(request.getContextPath() + path + "/")) {
+                chain.doFilter(request, response);
+            } else {
+                send(
+                        text(admits(request) ? 404 : 403, "The fanout console does not answer at this path.\n"),
+                        request,
+                        (HttpServletResponse) response);
+            }
+        };
+    }
+
+    private boolean admits(HttpServletRequest request) {
         // Loopback gets no exception, because proxies and sidecars connect from there.
-        Console.Response answer =
-                role == null || request.isUserInRole(role) ? console.get().handle(convert(request)) : forbidden();
+        return role == null || request.isUserInRole(role);
+    }
+
+    private static void send(Console.Response answer, HttpServletRequest request, HttpServletResponse response)
+            throws IOException {
         response.setStatus(answer.status());
         answer.headers().forEach((name, value) -> {
             if (name.equalsIgnoreCase("Set-Cookie")) {
@@ -66,8 +92,12 @@ public final class ConsoleServlet extends HttpServlet {
         String text = "The fanout console requires the role " + role
                 + ". Log in as a user who has it, or name another role in"
                 + " fanout.console.role. If a gateway admits only operators to this path, set fanout.console.protected-by-gateway=true.\n";
+        return text(403, text);
+    }
+
+    private static Console.Response text(int status, String text) {
         return new Console.Response(
-                403,
+                status,
                 Map.of("Content-Type", "text/plain; charset=utf-8", "Cache-Control", "no-store"),
                 text.getBytes(StandardCharsets.UTF_8));
     }

@@ -64,6 +64,20 @@ class ConsoleRoleTest {
         }
     }
 
+    @Test
+    void a_path_parameter_is_refused_before_spring_security_fails_on_it() throws Exception {
+        try (ConfigurableApplicationContext shop = start(SECURED, "fanout.console.role=CUSTOMER")) {
+            assertThat(send(shop, "GET", ";x").statusCode()).isEqualTo(403);
+            assertThat(send(shop, "GET", ";x/parked").statusCode()).isEqualTo(403);
+            assertThat(send(shop, "GET", "/assets/console.css", "Authorization", login())
+                            .statusCode())
+                    .isEqualTo(200);
+        }
+        try (ConfigurableApplicationContext shop = start(SECURED, "fanout.console.protected-by-gateway=true")) {
+            assertThat(send(shop, "GET", ";x").statusCode()).isEqualTo(404);
+        }
+    }
+
     private static void assertForbidden(HttpResponse<String> response) {
         assertThat(response.statusCode()).isEqualTo(403);
         assertThat(response.body()).contains("OPERATOR", "fanout.console.role", "fanout.console.protected-by-gateway");
