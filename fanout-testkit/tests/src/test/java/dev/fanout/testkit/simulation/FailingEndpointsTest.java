@@ -194,7 +194,7 @@ class FailingEndpointsTest {
         }
 
         assertThat(scene.delivered).hasSize(12).allMatch(call -> call.waited().toMillis() < 100);
-        assertThat(scene.queue.allDead(10)).hasSize(isTransient ? 0 : 3);
+        assertThat(scene.queue.allDead(10)).isEmpty();
     }
 
     @ParameterizedTest
@@ -265,7 +265,7 @@ class FailingEndpointsTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void with_a_schedule_an_item_keeps_its_place_only_after_a_transient_failure(boolean isTransient) {
+    void with_a_schedule_an_item_keeps_its_place_after_any_failure(boolean isTransient) {
         scene.close();
         scene = new Endpoints(1, child -> child.retrySchedule(ofSeconds(30), ofMinutes(1), ofMinutes(1), ofMinutes(1)));
         List<Endpoint> all = scene.register("t", 2, 1, 1);
@@ -288,7 +288,7 @@ class FailingEndpointsTest {
         assertThat(scene.delivered.stream()
                         .filter(call -> call.endpoint().equals(flaky))
                         .map(Call::version))
-                .isEqualTo(isTransient ? List.of(1L, 2L, 3L) : List.of(2L, 3L, 1L));
+                .containsExactly(1L, 2L, 3L);
     }
 
     @Test
