@@ -45,7 +45,8 @@ final class ParkingProcess {
                 .child(
                         "to-retries",
                         child -> child.of(Engines.STREAM).fromBeginning().stream("retries")
-                                .filter("moody"))
+                                .filter("moody")
+                                .noRetryOn(CodecException.class))
                 .build();
     }
 
