@@ -112,7 +112,11 @@ class PlantedFaultsTest {
 
     private void startNode() {
         node = builder(database.pool(6), "node-a")
-                .child("search", c -> c.of("assets").projection(search))
+                .child(
+                        "search",
+                        c -> c.of("assets")
+                                .noRetryOn(IllegalArgumentException.class)
+                                .projection(search))
                 .child("hooks", c -> c.of("assets").queue())
                 .build();
         node.start();
@@ -165,11 +169,7 @@ class PlantedFaultsTest {
 
     private void parkPoison() throws Exception {
         append("poison");
-        // Other entities succeed, which distinguishes a poison event from an outage.
-        eventually(() -> {
-            append("good");
-            return !node.children().parked("search").isEmpty();
-        });
+        eventually(() -> !node.children().parked("search").isEmpty());
     }
 
     @Test
