@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.spring.boot.internal.transaction;
 
+import dev.fanout.internal.bridge.SqlErrorRedactor;
 import dev.fanout.internal.runtime.Throwables;
+import java.sql.SQLException;
 import org.jspecify.annotations.Nullable;
+import org.springframework.jdbc.BadSqlGrammarException;
 import org.springframework.transaction.UnexpectedRollbackException;
 import org.springframework.transaction.interceptor.DelegatingTransactionAttribute;
 import org.springframework.transaction.interceptor.TransactionAttribute;
@@ -54,6 +57,10 @@ final class RollbackCause {
         String reason = first == null
                 ? ", usually by a caught exception of a @Transactional method or a JPA call"
                 : " by the caught exception " + Throwables.text(first);
+        if (first instanceof BadSqlGrammarException && first.getCause() instanceof SQLException error) {
+            // Its message has only the statement, which is cut at the first literal.
+            reason += "; " + SqlErrorRedactor.message(error);
+        }
         var failure = new UnexpectedRollbackException("the delivery's transaction was marked rollback-only" + reason
                 + ". If the handler has retry advice, remove it. If your code catches the exception, let it propagate,"
                 + " or use noRollbackFor, NESTED or a separate transaction on the method that threw");
