@@ -304,9 +304,9 @@ class FailingEndpointsTest {
             scene.pass(SECOND);
         }
 
-        // Six or seven attempts, a retry after 30 s, and then one a minute.
+        // Five attempts, a retry after 30 s, and then one a minute.
         assertThat(scene.queue.allDead(10)).isEmpty();
-        assertThat(scene.callsTo(all.get(0)::equals)).hasSizeBetween(12, 14);
+        assertThat(scene.callsTo(all.get(0)::equals)).hasSize(11);
     }
 
     @ParameterizedTest
