@@ -32,7 +32,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import redis.clients.jedis.UnifiedJedis;
 
-/** A new database feeds a store that holds the entries of an earlier one. */
+/** A database owns a store that holds entries which it has not written. */
 @Tag("long")
 @FanoutTest
 class RedisForeignVersionTest {
@@ -81,6 +81,10 @@ class RedisForeignVersionTest {
                         .child("copy", c -> c.of("assets").selfGated(sink))
                         .build()) {
             fanout.start();
+            // A child that finds entries before it owns the store writes nothing.
+            fanout.inTransaction(tx ->
+                    fanout.append(tx, Append.to("asset", "first").event("asset.renamed", Map.of("name", "new"))));
+            Drained.await(fanout, TIMEOUT);
             for (Case one : CASES) {
                 fanout.resolve("foreign_version", "copy");
                 EntityRef entity = EntityRef.of("asset", one.id());
