@@ -207,6 +207,7 @@ class RowSecurityTest {
         Documents definition = Documents.of("item")
                 .table("item", "id")
                 .unwatched("plain", "session_org")
+                .sweepBudget(0) // a sweep's read must not be the one that triggers the correction
                 .loader("select id from plain", (ids, tx) -> {
                     Map<String, String> documents = new HashMap<>(load(tx));
                     ids.forEach(id -> documents.putIfAbsent(id, "\"no name\""));
