@@ -24,6 +24,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -59,6 +60,16 @@ abstract class DeliveryTransactionContract {
     void forgetFailures() {
         app.failures.clear();
         app.fenced.clear();
+    }
+
+    /** An automatic retry of a parked event would otherwise run the handler of a later test. */
+    @AfterEach
+    void discardParked() {
+        await().atMost(TIMEOUT).pollDelay(Duration.ZERO).until(() -> {
+            List<ParkedEntity> parked = app.fanout.children().parked(CHILD);
+            parked.forEach(one -> app.fanout.children().discard(CHILD, one.entity()));
+            return parked.isEmpty();
+        });
     }
 
     void deliver(String... ids) throws Exception {
