@@ -3,6 +3,7 @@ package dev.fanout;
 
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -22,6 +23,8 @@ import java.util.Optional;
  * @param ended the end time, by the database's clock; empty while the rebuild runs
  * @param ignoredAppends the number of appends that were {@linkplain Appended#ignored() ignored} for its replayed events, in
  *     transactions that committed; since 0.13
+ * @param tables the row counts of a blue/green rebuild of a Spring handler that names its tables; empty until the backfill
+ *     has ended, and for any other rebuild; since 0.13
  */
 public record Rebuild(
         String child,
@@ -34,7 +37,30 @@ public record Rebuild(
         Optional<String> cause,
         Duration elapsed,
         Optional<Instant> ended,
-        long ignoredAppends) {
+        long ignoredAppends,
+        List<Table> tables) {
+
+    /** Copies the list. */
+    public Rebuild {
+        tables = List.copyOf(tables);
+    }
+
+    /**
+     * The row counts of a table and its copy. Once the rows are replaced, these are the rows that were deleted and inserted.
+     *
+     * @param name the name as the handler declares it
+     * @param liveRows the number of rows that readers saw before the switch
+     * @param copyRows the number of rows that the rebuild has produced
+     * @since 0.13.0
+     */
+    public record Table(String name, long liveRows, long copyRows) {
+
+        /** Returns the name and both counts. */
+        @Override
+        public String toString() {
+            return name + " has " + liveRows + " live rows and " + copyRows + " in its copy";
+        }
+    }
 
     /** How a child is rebuilt. */
     public enum Form {
@@ -77,6 +103,7 @@ public record Rebuild(
     public String toString() {
         return progress() + ", " + state + " " + form + ", applied " + applied + ", parked " + parked
                 + (ignoredAppends == 0 ? "" : ", ignored appends " + ignoredAppends)
+                + (tables.isEmpty() ? "" : ", tables " + tables)
                 + cause.map(why -> " (" + why + ")").orElse("");
     }
 }

@@ -49,7 +49,14 @@ public interface Rebuilds<T> {
          * Takes over the store of an OpenSearch or Redis sink that another database owns or writes to, and deletes that
          * database's data. A drill takes nothing over.
          */
-        FORCE
+        FORCE,
+        /**
+         * Empties the store and backfills it. This is the default, except for a Spring handler that names its tables, whose
+         * default is {@link #BESIDE}. Those tables are truncated.
+         *
+         * @since 0.13.0
+         */
+        IN_PLACE
     }
 
     /**
@@ -73,7 +80,7 @@ public interface Rebuilds<T> {
      * because a new filter rejects them, the rebuild logs a warning and ends.
      *
      * @param child the child's name
-     * @param options the options; none for a rebuild in place
+     * @param options the options; without a form, {@link Option#IN_PLACE} describes the default
      * @return the rebuild
      * @throws StartRefusedException if the child is detached or cannot be rebuilt with these options; nothing changed
      */
@@ -90,7 +97,7 @@ public interface Rebuilds<T> {
      * @param child the child's name
      * @param timeout the maximum time to wait for a node, positive and at most one day; an interrupt withdraws the
      *     request and leaves the thread's interrupt flag set
-     * @param options the options; none for a rebuild in place
+     * @param options the options; without a form, {@link Option#IN_PLACE} describes the default
      * @return the rebuild
      * @throws StartRefusedException with the node's reason if it refuses, or if no node starts the rebuild in time;
      *     nothing was changed
@@ -128,7 +135,7 @@ public interface Rebuilds<T> {
 
     /**
      * Lets the running blue/green rebuild switch although its new generation lacks events that the serving one has
-     * applied. Without this call, such a rebuild stays in {@link Rebuild.State#FILLING}, {@link Rebuild#cause()} says
+     * applied, or the copy of a handler's table has under half of the live rows. Without this call, such a rebuild stays in {@link Rebuild.State#FILLING}, {@link Rebuild#cause()} says
      * why, and the status shows the warning {@code switch_blocked}.
      *
      * <p>The switch still waits for the backfill to end, and then drops the serving generation. Parked entities stay

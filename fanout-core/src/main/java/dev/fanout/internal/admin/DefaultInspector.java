@@ -93,6 +93,15 @@ public final class DefaultInspector implements Inspector, Diagnostics, DeliveryT
                 .toList();
     }
 
+    @Override
+    public List<String> tables(String child) {
+        return engine.requireOpen().leases().survey().nodes().stream()
+                .flatMap(node -> Announcements.tables(node, child).stream())
+                .distinct()
+                .sorted()
+                .toList();
+    }
+
     private static NodeStatus nodeStatus(Leases.Node stored, Survey survey, @Nullable Integer version) {
         return new NodeStatus(
                 stored.no(),

@@ -20,6 +20,14 @@ public interface Diagnostics {
     List<TableSize> tableSizes();
 
     /**
+     * Reads the tables that the nodes declare for a handler.
+     *
+     * @param child the handler's name
+     * @return the sorted names; empty if no node declares any
+     */
+    List<String> tables(String child);
+
+    /**
      * Reads the tables that a documents definition watches, as a node last stored them.
      *
      * @param definition the definition's name

@@ -14,6 +14,7 @@ import dev.fanout.Status;
 import dev.fanout.StreamSpec;
 import dev.fanout.internal.store.Erasures;
 import dev.fanout.internal.store.Layout;
+import dev.fanout.internal.store.TableCopies;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -67,6 +68,9 @@ public final class EngineAccess {
 
         /** As {@link Queue#declareForAllTenants}, but leaves each instance that was declared or registered for its own tenant. */
         void declareForRemainingTenants(String queue, InstanceSpec instance);
+
+        /** Returns the store's copies of tables. Throws if the store is not open yet, or is not PostgreSQL. */
+        TableCopies tableCopies();
     }
 
     /** The internal side of a builder. */

@@ -102,6 +102,7 @@ public final class NodeCapabilities {
         proposedDelays.forEach((child, delay) -> names.add(Announcements.delay(child, delay)));
         handlers.forEach((handler, origin) -> names.addAll(Announcements.handler(handler, origin)));
         for (ChildSpec<?> child : childRegistry.all()) {
+            ProjectionCapabilities.tables(child).forEach(table -> names.add(Announcements.table(child.name(), table)));
             child.rates().forEach((target, rate) -> names.add(Announcements.rate(target, rate)));
         }
         childRegistry.all().stream()

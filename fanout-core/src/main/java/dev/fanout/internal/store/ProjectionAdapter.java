@@ -2,6 +2,7 @@
 package dev.fanout.internal.store;
 
 import dev.fanout.Generations;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,4 +38,13 @@ public interface ProjectionAdapter {
      */
     @Nullable
     Generations<?> generations();
+
+    /**
+     * Returns the tables whose {@link TableCopies} are the generations. A rebuild is then blue/green by default.
+     *
+     * @return the names as in SQL; empty by default
+     */
+    default List<String> tables() {
+        return List.of();
+    }
 }

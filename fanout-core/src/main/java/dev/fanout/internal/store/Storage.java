@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The parts of a {@link Store}, as the engine uses them. Each part's interface states its job. Every store has all
- * parts, except the last four, which only PostgreSQL has. The parts are thread-safe.
+ * parts, except the last five, which only PostgreSQL has. The parts are thread-safe.
  *
  * @param poolUsage also empty if the store has its own pool, or cannot observe the application's
  * @param <T> the application's transaction handle
@@ -53,6 +53,7 @@ public record Storage<T>(
         Optional<Promotions> promotions,
         Optional<EmptiedSchemas> emptiedSchemas,
         Optional<DocumentOperations> documents,
+        Optional<TableCopies> tableCopies,
         Optional<PoolUsage> poolUsage)
         implements AutoCloseable {
 

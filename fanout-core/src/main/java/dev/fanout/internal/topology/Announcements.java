@@ -35,6 +35,7 @@ import java.util.stream.Stream;
  *   <li>{@code ~child(PT5S)}: It declares a delay that waits to be stored.
  *   <li>{@code #audit(name)}: It can run the audit.
  *   <li>{@code #no-reset(child)}: It would refuse to rebuild the child.
+ *   <li>{@code #table(child name)}: It declares this table for the child. The name is URL-encoded.
  *   <li>{@code #strict-order(child)}: It declares a strict order for the child.
  *   <li>{@code #given-up(child reason)}: It has given up a child that no other node can run. The reason is URL-encoded.
  *   <li>{@code #rate(TARGET 50/s)}: It declares this rate limit.
@@ -97,6 +98,22 @@ public final class Announcements {
 
     public static boolean lacksReset(Node node, String child) {
         return node.children().contains(withoutReset(child));
+    }
+
+    public static String table(String child, String table) {
+        return tablePrefix(child) + URLEncoder.encode(table, StandardCharsets.UTF_8) + ")";
+    }
+
+    /** Returns the sorted names of the tables that a node declares for a child. */
+    public static List<String> tables(Node node, String child) {
+        return values(node, tablePrefix(child))
+                .map(table -> URLDecoder.decode(table, StandardCharsets.UTF_8))
+                .sorted()
+                .toList();
+    }
+
+    private static String tablePrefix(String child) {
+        return "#table(" + child + " ";
     }
 
     public static String strictOrder(String child) {

@@ -7,6 +7,7 @@ import dev.fanout.Projection;
 import dev.fanout.TransactionalProjection;
 import dev.fanout.internal.store.ProjectionAdapter;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -41,6 +42,11 @@ public final class ProjectionCapabilities {
             // Reflection loads the parameter types of every public method.
             return false;
         }
+    }
+
+    /** Returns the tables that a child declares. Runs no application code. */
+    public static List<String> tables(ChildSpec<?> child) {
+        return child.transactional() instanceof ProjectionAdapter adapter ? adapter.tables() : List.of();
     }
 
     /** Returns the generations of a child's store, or null if it has only one. */

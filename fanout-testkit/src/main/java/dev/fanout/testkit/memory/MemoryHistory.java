@@ -268,7 +268,8 @@ final class MemoryHistory extends MemoryHistoryPolicies {
                         rebuild.state() == State.DONE && MemoryOrderedHistory.isUnordered(database.rebuilds, rebuild)),
                 Duration.between(run.began(), run.ended().orElse(now())),
                 run.ended(),
-                database.rebuilds.ignoredAppends(rebuild));
+                database.rebuilds.ignoredAppends(rebuild),
+                List.of());
     }
 
     private Optional<String> pendingFailure(Rebuilding rebuild) {

@@ -91,6 +91,7 @@ public final class MemoryStore extends Store<MemoryTransaction> {
                 Optional.empty(),
                 Optional.empty(),
                 Optional.empty(),
+                Optional.empty(),
                 Optional.empty());
     }
 

@@ -117,7 +117,8 @@ public final class PostgresHistoryAndRebuilds extends PostgresHistoryPolicies {
                 OrderedHistory.cause(Optional.ofNullable(row.getString(7)), row.getBoolean(10)),
                 Duration.of(row.getLong(8), ChronoUnit.MICROS),
                 Optional.ofNullable(row.getObject(9, Long.class)).map(EventRowMapper::instant),
-                row.getLong(11));
+                row.getLong(11),
+                PostgresTableCopies.counts(row));
     }
 
     @Override

@@ -19,7 +19,8 @@ select r.form, r.state, coalesce(p.examined, 0), r.events, coalesce(p.applied, 0
        (extract(epoch from coalesce(r.ended_at, pg_catalog.clock_timestamp()) - r.began_at) * 1000000)::bigint,
        (extract(epoch from r.ended_at) * 1000000)::bigint,
        r.state = 'DONE' and ${include:is-unordered},
-       (select coalesce(sum(i.appends), 0)::bigint from ${schema}.ignored_append i where i.rebuild = r.no)
+       (select coalesce(sum(i.appends), 0)::bigint from ${schema}.ignored_append i where i.rebuild = r.no),
+       r.tables, r.live_rows, r.copy_rows
   from ${schema}.rebuild r
  cross join lateral (select sum(h.examined)::bigint as examined, sum(h.applied)::bigint as applied
                        from (select distinct on (l.partition) l.examined, l.applied from ${schema}.rebuild_place l

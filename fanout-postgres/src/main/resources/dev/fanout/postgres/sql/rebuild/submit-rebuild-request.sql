@@ -6,7 +6,8 @@ with purged as (
                      where o.expires_at < pg_catalog.clock_timestamp() - interval '1 hour'
                        for update skip locked)
 ), stored as (
-    insert into ${schema}.rebuild_request (id, child, options, expires_at)
-    values (:id::uuid, :child, :options::text[], pg_catalog.statement_timestamp() + :timeout_micros::bigint * interval '1 microsecond')
+    insert into ${schema}.rebuild_request (id, child, options, in_place, expires_at)
+    values (:id::uuid, :child, pg_catalog.array_remove(:options::text[], 'IN_PLACE'), 'IN_PLACE' = any (:options::text[]),
+            pg_catalog.statement_timestamp() + :timeout_micros::bigint * interval '1 microsecond')
 )
 select pg_catalog.pg_notify(:channel, '')

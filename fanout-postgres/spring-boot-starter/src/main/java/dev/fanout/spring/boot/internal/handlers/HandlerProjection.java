@@ -2,7 +2,6 @@
 package dev.fanout.spring.boot.internal.handlers;
 
 import dev.fanout.Event;
-import dev.fanout.Generations;
 import dev.fanout.Outcome;
 import dev.fanout.Projection;
 import dev.fanout.TransactionalProjection;
@@ -27,6 +26,8 @@ sealed class HandlerProjection
 
     private final List<FanoutHandlerMethod> methods;
     private final @Nullable NamedReset reset;
+    private final List<String> tables;
+    private final @Nullable HandlerTables generations;
     private final SkippedErasures erasures;
     private final ManagerCheck managers;
     private volatile @Nullable Map<String, Target> targets;
@@ -47,12 +48,15 @@ sealed class HandlerProjection
     HandlerProjection(
             List<FanoutHandlerMethod> methods,
             @Nullable NamedReset reset,
+            List<String> tables,
             SkippedErasures erasures,
             ManagerCheck managers) {
         this.methods = methods;
         this.reset = reset;
         this.erasures = erasures;
         this.managers = managers;
+        this.tables = tables;
+        this.generations = tables.isEmpty() ? null : new HandlerTables(first().bean(), first().name(), this, erasures);
     }
 
     private FanoutHandlerMethod first() {
@@ -74,12 +78,17 @@ sealed class HandlerProjection
 
     @Override
     public boolean canReset() {
-        return reset != null;
+        return reset != null || generations != null;
     }
 
     @Override
-    public @Nullable Generations<?> generations() {
-        return null;
+    public @Nullable HandlerTables generations() {
+        return generations;
+    }
+
+    @Override
+    public List<String> tables() {
+        return tables;
     }
 
     @Override
@@ -89,6 +98,10 @@ sealed class HandlerProjection
 
     @Override
     public void reset(@Nullable Connection tx) throws Exception {
+        if (generations != null) {
+            generations.truncate(Objects.requireNonNull(tx));
+            return;
+        }
         if (reset == null) {
             throw first().bean()
                     .refused("it cannot be emptied for a rebuild; add an @OnReset(\"" + first().name() + "\") method");

@@ -22,9 +22,10 @@ final class ListHandlerProjection extends HandlerProjection implements CallGroup
             List<FanoutHandlerMethod> methods,
             Map<String, FanoutHandlerMethod> byType,
             @Nullable NamedReset reset,
+            List<String> tables,
             SkippedErasures erasures,
             ManagerCheck managers) {
-        super(methods, reset, erasures, managers);
+        super(methods, reset, tables, erasures, managers);
         this.byType = byType;
         this.longest =
                 methods.stream().mapToInt(FanoutHandlerMethod::maxBatch).max().orElseThrow();

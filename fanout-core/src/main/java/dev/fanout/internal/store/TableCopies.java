@@ -1,0 +1,43 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal.store;
+
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Keeps the new generation of a blue/green rebuild in copies of the application's tables. Activation replaces the rows of the
+ * live tables, so every generation that serves writes to those. {@link History#proceed} does not switch to copies that could not
+ * replace them. Any node may call any method at any time, and repeat it.
+ */
+public interface TableCopies {
+
+    /** The copies of one rebuild. */
+    interface Copy {
+
+        /**
+         * Directs a delivery's transaction to the copies. It then cannot commit if it has used one of the live tables, or has
+         * written to another table of the application.
+         *
+         * @return false if the transaction was directed before
+         */
+        boolean enter(Object tx) throws Exception;
+    }
+
+    /** Returns why these tables cannot be copied, or why their rows could not be replaced safely. */
+    Optional<String> copyRefusal(List<String> tables);
+
+    /** Returns why these tables cannot be emptied for a rebuild in place. */
+    Optional<String> truncateRefusal(List<String> tables);
+
+    /** Empties the tables in a transaction. The caller has checked that the names are SQL identifiers. */
+    void truncate(Object tx, List<String> tables) throws Exception;
+
+    /** Creates or finds the copies of a generation. Returns empty if it serves; it MUST then be activated before it writes. */
+    Optional<Copy> open(String child, int generation, List<String> tables);
+
+    /** Replaces the live rows once the generation serves. Returns false if this call has replaced none. */
+    boolean replaceRows(String child, int generation);
+
+    /** Drops all copies that are no longer needed. Returns the child to generation 0 if its rows were replaced. */
+    void drop(String child);
+}

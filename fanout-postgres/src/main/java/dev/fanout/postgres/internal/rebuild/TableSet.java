@@ -1,0 +1,117 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.postgres.internal.rebuild;
+
+import dev.fanout.postgres.internal.jdbc.NamedStatement;
+import dev.fanout.postgres.internal.jdbc.StoreContext;
+import java.sql.Connection;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.Arrays;
+import java.util.List;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+
+/**
+ * Runs the statements that name a handler's tables and their copies. All names come quoted from the catalog.
+ *
+ * @param schema the schema of the copies
+ * @param tables the declared tables that exist, in the order of their declaration
+ */
+record TableSet(String schema, List<Table> tables) {
+
+    /** A row of {@code describe.sql}. */
+    record Table(String live, String bare, String columns, String digest) {}
+
+    /** The number of rows of each table, and of each copy. */
+    record Counts(List<Long> live, List<Long> copies) {}
+
+    static TableSet describe(StoreContext context, Connection connection, String schema, List<String> names)
+            throws SQLException {
+        try (NamedStatement call = context.prepare(connection, "copies/describe")) {
+            call.setTexts("tables", names, name -> name);
+            return new TableSet(
+                    schema,
+                    call.results()
+                            .all(row ->
+                                    new Table(row.getString(1), row.getString(2), row.getString(3), row.getString(4))));
+        }
+    }
+
+    String digest() {
+        return join(Table::digest);
+    }
+
+    /** Creates the empty copies. Their schema stays in the transaction's search_path, so the caller MUST NOT resolve names again. */
+    void createCopies(StoreContext context, Connection connection) throws SQLException {
+        List<String> definitions;
+        try (NamedStatement call = context.prepare(connection, "copies/list-definitions")) {
+            call.set("copies", schema).setTexts("tables", tables, Table::live);
+            definitions = call.results().all(row -> row.getString(1));
+        }
+        execute(connection, "create schema " + schema);
+        execute(connection, "select set_config('search_path', '" + schema + ", ' || current_setting('search_path'), true)");
+        for (String definition : definitions) {
+            execute(connection, definition);
+        }
+    }
+
+    /** Counts in one snapshot. */
+    Counts count(Connection connection) throws SQLException {
+        String live = join(table -> "(select count(*) from " + table.live() + ")");
+        String copies = join(table -> "(select count(*) from " + copy(table) + ")");
+        List<Long> all = numbers(connection, "select array[" + live + ", " + copies + "]");
+        return new Counts(all.subList(0, tables.size()), all.subList(tables.size(), all.size()));
+    }
+
+    /** Keeps writers and migrations out, but no plain reader. */
+    void lock(Connection connection) throws SQLException {
+        if (!tables.isEmpty()) {
+            execute(connection, "lock table " + join(Table::live) + " in exclusive mode");
+        }
+    }
+
+    /** Deletes instead of truncating, which would block readers and show older snapshots an empty table. */
+    Counts replaceRows(Connection connection) throws SQLException {
+        List<Long> deleted = changeAll(connection, table -> "delete from " + table.live());
+        List<Long> inserted = changeAll(
+                connection,
+                table -> "insert into %1$s (%2$s) overriding system value select %2$s from %3$s"
+                        .formatted(table.live(), table.columns(), copy(table)));
+        return new Counts(deleted, inserted);
+    }
+
+    /** Uses one statement, at whose end the foreign keys are checked. So the tables need no order, and may form a cycle. */
+    private List<Long> changeAll(Connection connection, Function<Table, String> change) throws SQLException {
+        String changes = IntStream.range(0, tables.size())
+                .mapToObj(at -> "change_" + at + " as (" + change.apply(tables.get(at)) + " returning 1)")
+                .collect(Collectors.joining(", "));
+        String counts = IntStream.range(0, tables.size())
+                .mapToObj(at -> "(select count(*) from change_" + at + ")")
+                .collect(Collectors.joining(", "));
+        return numbers(connection, "with " + changes + " select array[" + counts + "]");
+    }
+
+    private String copy(Table table) {
+        return schema + "." + table.bare();
+    }
+
+    String join(Function<Table, String> part) {
+        return tables.stream().map(part).collect(Collectors.joining(", "));
+    }
+
+    private static List<Long> numbers(Connection connection, String sql) throws SQLException {
+        try (Statement query = connection.createStatement();
+                ResultSet row = query.executeQuery(sql)) {
+            row.next();
+            return Arrays.asList((Long[]) row.getArray(1).getArray());
+        }
+    }
+
+    static void execute(Connection connection, String sql) throws SQLException {
+        try (Statement statement = connection.createStatement()) {
+            statement.execute(sql);
+        }
+    }
+}
