@@ -45,7 +45,8 @@ class ProgressBarTest {
                 Optional.of("no such kind"),
                 Duration.ofSeconds(10),
                 Optional.empty(),
-                3, List.of());
+                3,
+                List.of());
         assertThat(half)
                 .hasToString("names: 500,000 of 1,000,000, 50,000/s, 10 s left, FILLING IN_PLACE, applied 499000,"
                         + " parked 1, ignored appends 3 (no such kind)");

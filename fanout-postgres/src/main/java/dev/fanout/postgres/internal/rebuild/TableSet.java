@@ -51,7 +51,9 @@ record TableSet(String schema, List<Table> tables) {
             definitions = call.results().all(row -> row.getString(1));
         }
         execute(connection, "create schema " + schema);
-        execute(connection, "select set_config('search_path', '" + schema + ", ' || current_setting('search_path'), true)");
+        execute(
+                connection,
+                "select set_config('search_path', '" + schema + ", ' || current_setting('search_path'), true)");
         for (String definition : definitions) {
             execute(connection, definition);
         }
