@@ -27,9 +27,9 @@ class SourcesTest {
     /** A handler under test may take time. Its line says so, and no other code may sleep. */
     private static final Pattern SLEEP = Pattern.compile("(Thread|TimeUnit\\.\\w+)\\.sleep\\((?!.*// simulated work$)");
 
-    /** These classes build statements around a user's query and columns, so a file could hold no runnable statement. */
-    private static final Pattern BUILDS_SQL =
-            Pattern.compile("dev/fanout/postgres/(AuditQuery|Query(Columns|Reader|Row|Shape|Source|Store))\\.java:");
+    /** These classes build statements around a user's query, tables and columns, so a file could hold no runnable statement. */
+    private static final Pattern BUILDS_SQL = Pattern.compile(
+            "dev/fanout/postgres/(AuditQuery|Query(Columns|Reader|Row|Shape|Source|Store)|internal/rebuild/TableSet)\\.java:");
 
     /** The experiment's schedule, backoff and polling interval are what it measures. Its tests do not sleep. */
     private static final String EXPERIMENT = "docs/examples/dual-write/src/main/";
