@@ -17,7 +17,7 @@ record CopyRouting(StoreContext context, TableSet tables) implements TableCopies
 
     @Override
     public boolean enter(Object tx) throws SQLException {
-        if (!((CheckedTransaction) tx).checkBeforeCommit(this::refuseEscapes)) {
+        if (!((Connection) tx).unwrap(CheckedTransaction.class).checkBeforeCommit(this::refuseEscapes)) {
             return false;
         }
         try (NamedStatement call = prepare((Connection) tx, "copies/enter");

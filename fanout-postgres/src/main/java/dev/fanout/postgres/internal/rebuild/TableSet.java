@@ -14,7 +14,8 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
- * Runs the statements that name a handler's tables and their copies. All names come quoted from the catalog.
+ * Runs the statements that name a handler's tables and their copies.
+ * The names come quoted from the catalog, or were checked at the start.
  *
  * @param schema the schema of the copies
  * @param tables the declared tables that exist, in the order of their declaration
@@ -111,7 +112,15 @@ record TableSet(String schema, List<Table> tables) {
         }
     }
 
-    static void execute(Connection connection, String sql) throws SQLException {
+    static void dropCopies(Connection connection, String schema) throws SQLException {
+        execute(connection, "drop schema if exists " + schema + " cascade");
+    }
+
+    static void truncate(Connection connection, List<String> identifiers) throws SQLException {
+        execute(connection, "truncate " + String.join(", ", identifiers));
+    }
+
+    private static void execute(Connection connection, String sql) throws SQLException {
         try (Statement statement = connection.createStatement()) {
             statement.execute(sql);
         }
