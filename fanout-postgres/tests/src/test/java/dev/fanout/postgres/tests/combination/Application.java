@@ -80,6 +80,10 @@ final class Application implements AutoCloseable {
 
     final Refunds refunds = new Refunds();
 
+    final Shipments shipments = new Shipments();
+
+    final Accounts accounts = new Accounts();
+
     final HistoryPolicy history;
 
     final LimitedAttempts limited;
@@ -238,6 +242,8 @@ final class Application implements AutoCloseable {
         AtomicReference<Fanout<Connection>> built = new AtomicReference<>();
         receipts.declare(builder, built::get);
         refunds.declare(builder, release);
+        shipments.declare(builder);
+        accounts.declare(builder);
         Fanout<Connection> node = builder.build();
         built.set(node);
         nodes.add(node);
@@ -248,6 +254,7 @@ final class Application implements AutoCloseable {
                         .register(InstanceSpec.of(key.get(0), key.get(1)).filter(Filter.type(key.get(1) + ".*"))));
         cache.moveTo(node);
         node.start();
+        shipments.consume(node);
         node.queue(QUEUE)
                 .consume(ConsumerSpec.of(item ->
                         instances.get(List.of(item.tenant(), item.instance())).apply(item.event())));

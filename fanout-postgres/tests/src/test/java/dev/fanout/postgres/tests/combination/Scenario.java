@@ -69,6 +69,8 @@ final class Scenario implements AutoCloseable {
     private static final List<HistoryPolicy> POLICIES =
             List.of(HistoryPolicy.all(), HistoryPolicy.latest(), HistoryPolicy.window(Duration.ofDays(7)));
 
+    private static final List<String> FILTERED = List.of(Catalog.FEATURED, Accounts.BY_TYPE, Accounts.PREMIUM);
+
     /** The operations so far, for a failure's message. */
     final List<String> trace = new ArrayList<>();
 
@@ -128,6 +130,7 @@ final class Scenario implements AutoCloseable {
             trace.add(operation + " " + perform(operation));
             performOnJoins(operation);
             performOnLists(operation);
+            performOnDefaults(operation);
             if (operation == Operation.REBUILD_IN_PLACE) {
                 trace.add(operation + " " + rebuild(Receipts.CHILD, Rebuilds.Option.INCOMPLETE));
             }
@@ -159,6 +162,8 @@ final class Scenario implements AutoCloseable {
         application.lists.assertWellFormed();
         application.receipts.assertIssuedOnce(database);
         application.refunds.assertNoneLost();
+        await("default retries").untilAsserted(application.shipments::assertDeliveredInOrder);
+        application.accounts.assertErased();
         trace.add("auditing");
         long pass = fanout().audits().run(Application.AUDITED);
         await("audit")
@@ -212,6 +217,8 @@ final class Scenario implements AutoCloseable {
         application.catalog.write(fanout());
         application.refunds.write(fanout(), application.release());
         application.joins.write(fanout(), joinsRandom);
+        application.shipments.write(fanout());
+        application.accounts.write(fanout());
         for (int i = random.nextInt(12); i > 0; i--) {
             EntityRef entity = pick(Primary.ENTITIES);
             if (random.nextInt(4) == 0) {
@@ -276,6 +283,17 @@ final class Scenario implements AutoCloseable {
         }
     }
 
+    /** Repeats an operation on the children that test a default: the retries, and the deletions that pass a filter. */
+    private void performOnDefaults(Operation operation) throws Exception {
+        switch (operation) {
+            case POISON, OUTAGE -> application.shipments.damage(fanout());
+            case ERASE, ERASE_TENANT -> trace.add(operation + " accounts " + application.accounts.erase(fanout()));
+            case PAUSE -> FILTERED.forEach(child -> trace.add(operation + " " + pause(child)));
+            case REBUILD_IN_PLACE -> trace.add(operation + " " + rebuild(Catalog.FEATURED, Rebuilds.Option.INCOMPLETE));
+            default -> {}
+        }
+    }
+
     private static String run(Runnable action) {
         action.run();
         return "";
@@ -333,6 +351,7 @@ final class Scenario implements AutoCloseable {
         if (application.history.window().isEmpty()
                 || lastExpiredWrite == 0
                 || child.equals(Catalog.CHILD)
+                || child.equals(Catalog.FEATURED)
                 || Joins.CHILDREN.contains(child)) {
             return;
         }
@@ -365,6 +384,7 @@ final class Scenario implements AutoCloseable {
         });
         children().forEach(fanout().children()::resume);
         Joins.CHILDREN.forEach(fanout().children()::resume);
+        FILTERED.forEach(fanout().children()::resume);
     }
 
     private EntityRef poison() {
@@ -410,7 +430,8 @@ final class Scenario implements AutoCloseable {
         });
         for (Children.Child child : fanout().children().list()) {
             try {
-                if (!child.name().startsWith(Application.RETRIED)) {
+                if (!child.name().startsWith(Application.RETRIED)
+                        && !child.name().equals(Shipments.CHILD)) {
                     fanout().children().requeue(child.name());
                 }
             } catch (UnknownChildException switched) {
@@ -478,6 +499,7 @@ final class Scenario implements AutoCloseable {
         List<Object> open = new ArrayList<>();
         List<String> projections = projections();
         projections.addAll(Joins.CHILDREN);
+        projections.add(Catalog.FEATURED);
         for (String child : projections) {
             Optional<Rebuild> rebuild = fanout().rebuilds().latest(child);
             if (rebuild.isPresent() && !isSwitched(rebuild.get())) {
