@@ -71,6 +71,7 @@
         <bench.only>all</bench.only>
         <bench.audit>pass,latency</bench.audit>
         <bench.audit.sizes/>
+        <bench.tables.sizes/>
         <bench.baseline/>
         <bench.consumers.counts/>
         <bench.consumers.parts/>
@@ -118,6 +119,7 @@
                 <argument>-Dbench.peers=${bench.peers}</argument>
                 <argument>-Dbench.audit=${bench.audit}</argument>
                 <argument>-Dbench.audit.sizes=${bench.audit.sizes}</argument>
+                <argument>-Dbench.tables.sizes=${bench.tables.sizes}</argument>
                 <argument>-Dbench.baseline=${bench.baseline}</argument>
                 <argument>-Dbench.consumers.counts=${bench.consumers.counts}</argument>
                 <argument>-Dbench.consumers.parts=${bench.consumers.parts}</argument>

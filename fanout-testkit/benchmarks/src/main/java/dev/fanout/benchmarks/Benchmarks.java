@@ -77,7 +77,7 @@ public final class Benchmarks {
     }
 
     private static List<Figure> available() {
-        return Stream.of(ALL.stream(), Peers.transactions().stream(), Peers.sinks().stream(), Peers.startup().stream())
+        return Stream.of(ALL.stream(), Peers.transactions().stream(), Peers.tables().stream(), Peers.sinks().stream(), Peers.startup().stream())
                 .flatMap(figures -> figures)
                 .toList();
     }
@@ -87,7 +87,7 @@ public final class Benchmarks {
         for (String group : groups) {
             if (!group.equals("all") && !names.contains(group)) {
                 throw new IllegalArgumentException("no group is called " + group + ": use all, or some of " + names
-                        + ". The group sinks needs -Psinks, transactions needs -Ppeers, and startup needs -Pstartup");
+                        + ". The group sinks needs -Psinks, transactions and tables need -Ppeers, and startup needs -Pstartup");
             }
         }
     }

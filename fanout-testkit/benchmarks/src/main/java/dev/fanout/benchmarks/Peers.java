@@ -55,6 +55,11 @@ final class Peers {
         return annotation().map(present -> load("TransactionsFigure", Figure.class));
     }
 
+    /** Returns the group {@code tables}, if the profile {@code peers} has added the Spring starter. */
+    static Optional<Figure> tables() {
+        return annotation().map(present -> load("TablesFigure", Figure.class));
+    }
+
     /** Returns the group {@code sinks}, if its profile has put it and the sinks on the class path. */
     static Optional<Figure> sinks() {
         if (Peers.class.getResource("/dev/fanout/kafka/KafkaSink.class") == null) {
