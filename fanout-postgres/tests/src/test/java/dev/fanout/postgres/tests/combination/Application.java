@@ -92,6 +92,8 @@ final class Application implements AutoCloseable {
 
     final DropBehind dropBehind;
 
+    final Ledger ledger;
+
     /** Whether the rollup was rebuilt after a history window may have removed events. */
     boolean totalsAreIncomplete;
 
@@ -112,7 +114,9 @@ final class Application implements AutoCloseable {
             HistoryPolicy history,
             LimitedAttempts limited,
             ListHandlers lists,
-            DropBehind dropBehind) {
+            DropBehind dropBehind,
+ Ledger ledger) {
+        this.ledger = ledger;
         this.dropBehind = dropBehind;
         this.lists = lists;
         this.limited = limited;
@@ -166,7 +170,7 @@ final class Application implements AutoCloseable {
         String name = "all-" + ++release;
         stores.put(name, stores.remove(formerName));
         FanoutBuilder<Connection> builder =
-                Fanout.builder(PostgresStore.of(dataSource)).settings(settings).nodeName("release-" + release);
+                Fanout.builder(store()).settings(settings).nodeName("release-" + release);
         builder.stream(
                 STREAM,
                 s -> s.entities("order", "customer")
@@ -241,6 +245,7 @@ final class Application implements AutoCloseable {
         DocumentStream documents = catalog.declare(builder);
         AtomicReference<Fanout<Connection>> built = new AtomicReference<>();
         receipts.declare(builder, built::get);
+        ledger.declare(builder, built::get);
         refunds.declare(builder, release);
         shipments.declare(builder);
         accounts.declare(builder);
@@ -258,6 +263,19 @@ final class Application implements AutoCloseable {
         node.queue(QUEUE)
                 .consume(ConsumerSpec.of(item ->
                         instances.get(List.of(item.tenant(), item.instance())).apply(item.event())));
+    }
+
+    /** Copies need an interceptor, which the Spring starter always has. The other seeds let the store commit. */
+    private PostgresStore store() {
+        if (!ledger.inCopies) {
+            return PostgresStore.of(dataSource);
+        }
+        return PostgresStore.builder(dataSource)
+                .deliveryInterceptor((connection, work) -> {
+                    work.run(() -> {});
+                    connection.commit();
+                })
+                .build();
     }
 
     private static void addUpcasters(FanoutBuilder<Connection> builder, String type) {

@@ -59,8 +59,6 @@ class CombinationTest {
         try (TestDatabase database = template.newDatabase();
                 Scenario scenario = new Scenario(database, seed)) {
             try {
-                // Debezium's default. It makes updates and deletions fail on a table without a replica identity.
-                database.execute("create publication everything for all tables");
                 scenario.run();
             } catch (Exception | AssertionError failure) {
                 throw new AssertionError(

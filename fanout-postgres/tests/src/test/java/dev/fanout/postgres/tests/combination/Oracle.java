@@ -12,6 +12,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /** Checks that every derived store equals what the primary implies, or that the status says why not. */
@@ -49,6 +51,9 @@ final class Oracle {
             }
         });
         compareInstances(status, findings);
+        if (!needsRebuild(status, Ledger.CHILD)) {
+ compareLedger(findings);
+}
         findings.addAll(application.cache.differences(primary));
         if (!needsRebuild(status, Application.TOTALS) && !application.totalsAreIncomplete) {
             compareTotals(findings);
@@ -77,10 +82,22 @@ final class Oracle {
     }
 
     private void compare(String name, DerivedStore store, Set<EntityRef> reported, List<String> findings) {
+        compare(name, store.covers, store::amount, store.completeAfter, reported, findings);
+    }
+
+    private void compareLedger(List<String> findings) {
+        Ledger ledger = application.ledger;
+        Set<EntityRef> parked = application.fanout().children().parked(Ledger.CHILD).stream()
+                .map(ParkedEntity::entity)
+                .collect(Collectors.toSet());
+        compare(Ledger.CHILD, entity -> true, ledger::amount, ledger.completeAfter, parked, findings);
+    }
+
+    private void compare(String name, Predicate<EntityRef> covers, Function<EntityRef, Long> amounts, long completeAfter, Set<EntityRef> reported, List<String> findings) {
         for (EntityRef entity : Primary.ENTITIES) {
-            Long expected = store.covers.test(entity) ? primary.amount(entity) : null;
-            Long actual = store.amount(entity);
-            boolean predatesStore = actual == null && !primary.wasWrittenAfter(entity, store.completeAfter);
+            Long expected = covers.test(entity) ? primary.amount(entity) : null;
+            Long actual = amounts.apply(entity);
+            boolean predatesStore = actual == null && !primary.wasWrittenAfter(entity, completeAfter);
             if (!Objects.equals(expected, actual) && !predatesStore && !reported.contains(entity)) {
                 findings.add(name + " has " + actual + " for " + entity + ", and the primary has " + expected);
             }

@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 
 /** The application's own data. Each write appends an event with the entity's full state. */
 final class Primary {
@@ -20,6 +21,10 @@ final class Primary {
 
     private final Map<EntityRef, Long> amounts = new HashMap<>();
     private final Map<EntityRef, Long> lastWrites = new HashMap<>();
+
+    /** The number of writes before each entity's last deletion or erasure. Another thread reads it. */
+    private final Map<EntityRef, Long> removals = new ConcurrentHashMap<>();
+
     private long writes;
 
     private static List<EntityRef> entities() {
@@ -52,12 +57,22 @@ final class Primary {
 
     void delete(Fanout<Connection> fanout, int revision, EntityRef entity) throws Exception {
         if (amounts.remove(entity) != null) {
+            removing(entity);
             Map<String, Object> payload = Map.of(revision == 1 ? "area" : "region", region(entity));
             fanout.inTransaction(tx ->
                     fanout.append(tx, Append.to(entity).deleted(entity.type() + ".deleted", payload)));
             lastWrites.put(entity, ++writes);
             deadlines.deleted(entity);
         }
+    }
+
+    /** MUST precede a deletion or an erasure, because a reader can see its effect before the call returns. */
+    void removing(EntityRef entity) {
+        removals.put(entity, writes);
+    }
+
+    boolean wasRemovedAfter(EntityRef entity, long write) {
+        return removals.getOrDefault(entity, 0L) >= write;
     }
 
     void erased(EntityRef entity) {

@@ -81,6 +81,7 @@ final class Scenario implements AutoCloseable {
     private final Primary primary = new Primary();
     private final Application application;
     private final Oracle oracle;
+    private final LedgerReader reader;
 
     /** The last write whose log record may have expired. */
     private long lastExpiredWrite;
@@ -105,7 +106,9 @@ final class Scenario implements AutoCloseable {
                 POLICIES.get(Math.floorMod(seed, POLICIES.size())),
                 LimitedAttempts.drawn(seed),
                 ListHandlers.drawn(seed),
-                new DropBehind(seed));
+                new DropBehind(seed),
+ new Ledger(database, seed));
+        this.reader = new LedgerReader(application.ledger, primary);
         this.oracle = new Oracle(application, primary);
     }
 
@@ -114,8 +117,13 @@ final class Scenario implements AutoCloseable {
         trace.add(
                 "maxAttempts " + application.limited.maxAttempts() + ", fallback " + application.limited.hasFallback());
         trace.add("maxBatch " + application.lists.maxBatch);
+        trace.add("ledger " + (application.ledger.inCopies ? "in copies" : "in place"));
         Catalog.createTables(database);
         RevenueTable.create(database);
+        application.ledger.createTables();
+        if (application.ledger.inCopies) {
+            reader.start(database.pool(1));
+        }
         application.startRelease();
         if (rateLimited) {
             Rates.limit(fanout(), application.renamedChild());
@@ -131,10 +139,12 @@ final class Scenario implements AutoCloseable {
             performOnJoins(operation);
             performOnLists(operation);
             performOnDefaults(operation);
+            performOnLedger(operation);
             if (operation == Operation.REBUILD_IN_PLACE) {
                 trace.add(operation + " " + rebuild(Receipts.CHILD, Rebuilds.Option.INCOMPLETE));
             }
             assertNoFalseAlarm();
+            reader.assertNoticedNothing();
             application.dropBehind.assertOthersLostNothing(fanout());
         }
         // Every seed rolls the refunds back, and deploys them again.
@@ -173,6 +183,11 @@ final class Scenario implements AutoCloseable {
                         .filter(last -> last.number() >= pass)
                         .isPresent());
         assertThat(fanout().audits().findings(Application.AUDITED, 10)).isEmpty();
+        if (application.ledger.inCopies) {
+            await("copies dropped").untilAsserted(application.ledger::assertCopiesDropped);
+            reader.assertSawRows();
+            reader.assertNoticedNothing();
+        }
     }
 
     /**
@@ -294,6 +309,28 @@ final class Scenario implements AutoCloseable {
         }
     }
 
+    /** Rebuilds the ledger often, so that the other operations meet each phase of a rebuild. */
+    private void performOnLedger(Operation operation) {
+        String result = switch (operation) {
+            case REBUILD_IN_PLACE, REBUILD_BESIDE, CATCH_UP, REQUEUE -> rebuildLedger();
+            case PAUSE -> pause(Ledger.CHILD);
+            case OUTAGE -> "cancelled the ledger's rebuild: " + (application.ledger.inCopies && fanout().rebuilds().cancel(Ledger.CHILD));
+            default -> "";
+        };
+        if (!result.isEmpty()) {
+            trace.add(operation + " " + result);
+        }
+    }
+
+    private String rebuildLedger() {
+        String result = rebuild(Ledger.CHILD, Rebuilds.Option.INCOMPLETE);
+        if (application.ledger.inCopies) {
+            return result;
+        }
+        assertThat(result).contains("refused", "FOR ALL TABLES");
+        return rebuild(Ledger.CHILD, Rebuilds.Option.IN_PLACE, Rebuilds.Option.INCOMPLETE);
+    }
+
     private static String run(Runnable action) {
         action.run();
         return "";
@@ -312,16 +349,19 @@ final class Scenario implements AutoCloseable {
     }
 
     private EntityRef erase(EntityRef entity) {
+        primary.removing(entity);
         fanout().erase(entity);
         primary.erased(entity);
         return entity;
     }
 
     private String eraseTenant(String tenant) {
-        fanout().eraseTenant(tenant);
-        Primary.ENTITIES.stream()
+        List<EntityRef> entities = Primary.ENTITIES.stream()
                 .filter(entity -> entity.tenant().equals(tenant))
-                .forEach(primary::erased);
+                .toList();
+        entities.forEach(primary::removing);
+        fanout().eraseTenant(tenant);
+        entities.forEach(primary::erased);
         return tenant;
     }
 
@@ -352,6 +392,7 @@ final class Scenario implements AutoCloseable {
                 || lastExpiredWrite == 0
                 || child.equals(Catalog.CHILD)
                 || child.equals(Catalog.FEATURED)
+                || child.equals(Ledger.CHILD)
                 || Joins.CHILDREN.contains(child)) {
             return;
         }
@@ -385,12 +426,14 @@ final class Scenario implements AutoCloseable {
         children().forEach(fanout().children()::resume);
         Joins.CHILDREN.forEach(fanout().children()::resume);
         FILTERED.forEach(fanout().children()::resume);
+        fanout().children().resume(Ledger.CHILD);
     }
 
     private EntityRef poison() {
         EntityRef entity = pick(Primary.ENTITIES);
         application.stores.values().forEach(store -> store.poison.add(entity));
         application.instances.values().forEach(store -> store.poison.add(entity));
+        application.ledger.poison.add(entity);
         return entity;
     }
 
@@ -424,6 +467,7 @@ final class Scenario implements AutoCloseable {
 
     private void requeueAll() {
         application.stores.values().forEach(store -> store.poison.clear());
+        application.ledger.poison.clear();
         application.instances.forEach((key, store) -> {
             store.poison.clear();
             fanout().queue(Application.QUEUE).requeue(key.get(0), key.get(1));
@@ -447,6 +491,9 @@ final class Scenario implements AutoCloseable {
             catchUp();
         }
         lastExpiredWrite = primary.writes();
+        if (application.history.window().isPresent()) {
+            application.ledger.completeAfter = lastExpiredWrite;
+        }
         database.execute("update fanout.event set occurred_at = occurred_at - interval '30 days'");
         database.execute("update fanout.log set committed_at = committed_at - interval '30 days'");
         if (random.nextInt(4) != 0) {
@@ -518,6 +565,7 @@ final class Scenario implements AutoCloseable {
                 fanout().rebuilds().forceSwitch(name);
             }
         }
+        repairLedger(status).ifPresent(open::add);
         for (String child : idle) {
             if (Oracle.needsRebuild(status, child)) {
                 open.add(rebuild(child, Rebuilds.Option.INCOMPLETE));
@@ -528,6 +576,22 @@ final class Scenario implements AutoCloseable {
             }
         }
         return open;
+    }
+
+    /** Returns what the ledger still waits for. Only events that a window has removed justify forcing its switch. */
+    private Optional<Object> repairLedger(Status status) {
+        Optional<Rebuild> running = fanout().rebuilds().latest(Ledger.CHILD).filter(rebuild -> !isSwitched(rebuild));
+        if (running.isPresent()) {
+            boolean tooFewRows = running.get().tables().stream().anyMatch(table -> 2 * table.copyRows() < table.liveRows());
+            if (tooFewRows && running.get().parked() == 0 && application.ledger.completeAfter > 0 && reports(status, "switch_blocked", Ledger.CHILD)) {
+                fanout().rebuilds().forceSwitch(Ledger.CHILD);
+            }
+            return Optional.of(running.get());
+        }
+        if (Oracle.needsRebuild(status, Ledger.CHILD) || application.ledger.awaitsSwitch()) {
+            return Optional.of(rebuildLedger());
+        }
+        return Optional.empty();
     }
 
     private static boolean reports(Fanout<?> fanout, String kind) {
@@ -547,6 +611,7 @@ final class Scenario implements AutoCloseable {
 
     @Override
     public void close() {
+        reader.close();
         application.close();
     }
 }
