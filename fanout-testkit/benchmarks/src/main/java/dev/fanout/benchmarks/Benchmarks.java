@@ -77,7 +77,12 @@ public final class Benchmarks {
     }
 
     private static List<Figure> available() {
-        return Stream.of(ALL.stream(), Peers.transactions().stream(), Peers.tables().stream(), Peers.sinks().stream(), Peers.startup().stream())
+        return Stream.of(
+                        ALL.stream(),
+                        Peers.transactions().stream(),
+                        Peers.tables().stream(),
+                        Peers.sinks().stream(),
+                        Peers.startup().stream())
                 .flatMap(figures -> figures)
                 .toList();
     }
@@ -86,8 +91,9 @@ public final class Benchmarks {
         List<String> names = available().stream().map(Figure::name).distinct().toList();
         for (String group : groups) {
             if (!group.equals("all") && !names.contains(group)) {
-                throw new IllegalArgumentException("no group is called " + group + ": use all, or some of " + names
-                        + ". The group sinks needs -Psinks, transactions and tables need -Ppeers, and startup needs -Pstartup");
+                throw new IllegalArgumentException(
+                        "no group is called " + group + ": use all, or some of " + names
+                                + ". The group sinks needs -Psinks, transactions and tables need -Ppeers, and startup needs -Pstartup");
             }
         }
     }

@@ -115,7 +115,7 @@ final class Application implements AutoCloseable {
             LimitedAttempts limited,
             ListHandlers lists,
             DropBehind dropBehind,
- Ledger ledger) {
+            Ledger ledger) {
         this.ledger = ledger;
         this.dropBehind = dropBehind;
         this.lists = lists;

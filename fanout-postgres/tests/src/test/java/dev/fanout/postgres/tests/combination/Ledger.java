@@ -66,7 +66,8 @@ final class Ledger {
     /** Declares the child on a node, which the supplier returns once it is built. */
     void declare(FanoutBuilder<Connection> builder, Supplier<Fanout<Connection>> node) {
         TablesProjection projection = new TablesProjection(CHILD, TABLES, this::apply, node, switches::incrementAndGet);
-        builder.child(CHILD, c -> c.of(Application.STREAM).transactional(projection).joins(false));
+        builder.child(
+                CHILD, c -> c.of(Application.STREAM).transactional(projection).joins(false));
     }
 
     private Outcome apply(Event event, Connection tx) throws SQLException {

@@ -45,7 +45,7 @@ final class LedgerReader implements AutoCloseable {
     private void read(DataSource pool) {
         Map<String, Long> amounts = new HashMap<>();
         try (Connection connection = pool.getConnection();
- PreparedStatement query = connection.prepareStatement(QUERY);
+                PreparedStatement query = connection.prepareStatement(QUERY);
                 ResultSet rows = query.executeQuery()) {
             while (rows.next()) {
                 if (!Objects.equals(rows.getObject(2), rows.getObject(3))) {

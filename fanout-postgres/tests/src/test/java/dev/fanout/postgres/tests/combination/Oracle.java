@@ -52,8 +52,8 @@ final class Oracle {
         });
         compareInstances(status, findings);
         if (!needsRebuild(status, Ledger.CHILD)) {
- compareLedger(findings);
-}
+            compareLedger(findings);
+        }
         findings.addAll(application.cache.differences(primary));
         if (!needsRebuild(status, Application.TOTALS) && !application.totalsAreIncomplete) {
             compareTotals(findings);
@@ -93,7 +93,13 @@ final class Oracle {
         compare(Ledger.CHILD, entity -> true, ledger::amount, ledger.completeAfter, parked, findings);
     }
 
-    private void compare(String name, Predicate<EntityRef> covers, Function<EntityRef, Long> amounts, long completeAfter, Set<EntityRef> reported, List<String> findings) {
+    private void compare(
+            String name,
+            Predicate<EntityRef> covers,
+            Function<EntityRef, Long> amounts,
+            long completeAfter,
+            Set<EntityRef> reported,
+            List<String> findings) {
         for (EntityRef entity : Primary.ENTITIES) {
             Long expected = covers.test(entity) ? primary.amount(entity) : null;
             Long actual = amounts.apply(entity);

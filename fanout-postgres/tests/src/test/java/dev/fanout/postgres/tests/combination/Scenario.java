@@ -107,7 +107,7 @@ final class Scenario implements AutoCloseable {
                 LimitedAttempts.drawn(seed),
                 ListHandlers.drawn(seed),
                 new DropBehind(seed),
- new Ledger(database, seed));
+                new Ledger(database, seed));
         this.reader = new LedgerReader(application.ledger, primary);
         this.oracle = new Oracle(application, primary);
     }
@@ -314,7 +314,9 @@ final class Scenario implements AutoCloseable {
         String result = switch (operation) {
             case REBUILD_IN_PLACE, REBUILD_BESIDE, CATCH_UP, REQUEUE -> rebuildLedger();
             case PAUSE -> pause(Ledger.CHILD);
-            case OUTAGE -> "cancelled the ledger's rebuild: " + (application.ledger.inCopies && fanout().rebuilds().cancel(Ledger.CHILD));
+            case OUTAGE ->
+                "cancelled the ledger's rebuild: "
+                        + (application.ledger.inCopies && fanout().rebuilds().cancel(Ledger.CHILD));
             default -> "";
         };
         if (!result.isEmpty()) {
@@ -582,8 +584,12 @@ final class Scenario implements AutoCloseable {
     private Optional<Object> repairLedger(Status status) {
         Optional<Rebuild> running = fanout().rebuilds().latest(Ledger.CHILD).filter(rebuild -> !isSwitched(rebuild));
         if (running.isPresent()) {
-            boolean tooFewRows = running.get().tables().stream().anyMatch(table -> 2 * table.copyRows() < table.liveRows());
-            if (tooFewRows && running.get().parked() == 0 && application.ledger.completeAfter > 0 && reports(status, "switch_blocked", Ledger.CHILD)) {
+            boolean tooFewRows =
+                    running.get().tables().stream().anyMatch(table -> 2 * table.copyRows() < table.liveRows());
+            if (tooFewRows
+                    && running.get().parked() == 0
+                    && application.ledger.completeAfter > 0
+                    && reports(status, "switch_blocked", Ledger.CHILD)) {
                 fanout().rebuilds().forceSwitch(Ledger.CHILD);
             }
             return Optional.of(running.get());
