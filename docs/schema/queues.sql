@@ -217,6 +217,7 @@ create table fanout.queue_held (
     rejected_attempt  integer,
     holds_entity      boolean not null default false,
     failed_attempts   integer[],
+    scheduled_due_at  timestamp with time zone,
     PRIMARY KEY (instance, no),
     FOREIGN KEY (entity_no, tenant) REFERENCES fanout.entity(no, tenant),
     FOREIGN KEY (instance, tenant) REFERENCES fanout.queue_instance(no, tenant) ON DELETE CASCADE,
