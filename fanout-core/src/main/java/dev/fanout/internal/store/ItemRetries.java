@@ -59,8 +59,9 @@ public interface ItemRetries {
     Map<Claim, Requeued> requeued(List<Claim> claims);
 
     /**
-     * Counts a failure of a redelivered item among its scheduled retries, and returns their number. Returns 0 if
-     * the caller does not own the item.
+     * Counts a failure of a redelivered item among its scheduled retries, and returns their number. Does not count one
+     * that precedes the original due time of a retry that was {@linkplain #retryScheduled brought forward}. Returns 0 if the caller
+     * does not own the item.
      */
     int countTransientFailure(Claim claim);
 
@@ -68,8 +69,8 @@ public interface ItemRetries {
     int failedCalls(Claim claim);
 
     /**
-     * Makes the items due that wait for a scheduled retry, and takes that retry off their count. It leaves out deferrals and
-     * {@link #failedCalls}. A null tenant or instance id matches any.
+     * Makes the items due that wait for a scheduled retry, and keeps its original due time until a failure is counted. It leaves out
+     * deferrals and {@link #failedCalls}. A null tenant or instance id matches any.
      */
     void retryScheduled(String queue, @Nullable String tenant, @Nullable String id);
 

@@ -55,6 +55,9 @@ final class ClaimTable {
 
     private final Map<ItemKey, Integer> scheduledRetries = new HashMap<>();
 
+    /** The original due time of each scheduled retry that was brought forward. */
+    private final Map<ItemKey, Instant> scheduledDue = new HashMap<>();
+
     /** The attempt at which each item died of a counted failure, or at which it was requeued. */
     private final Map<ItemKey, Integer> retryableAttempts = new HashMap<>();
 
@@ -465,6 +468,8 @@ final class ClaimTable {
                         entry.failures(),
                         entry.cause(),
                         entry.since().minus(by)));
+                Optional.ofNullable(scheduledDue.get(entry.key()))
+                        .ifPresent(due -> undoLog.put(scheduledDue, entry.key(), due.minus(by)));
             }
         }
     }
@@ -536,6 +541,7 @@ final class ClaimTable {
     private void delete(ItemKey key) {
         undoLog.remove(unsettledItems, key);
         undoLog.remove(scheduledRetries, key);
+        undoLog.remove(scheduledDue, key);
         undoLog.remove(retryableAttempts, key);
         undoLog.remove(urgentAttempts, key);
         undoLog.remove(holding, key);
@@ -585,15 +591,14 @@ final class ClaimTable {
                 .count();
     }
 
-    /** Makes the items due that wait for a scheduled retry, and takes that retry off their count. */
+    /** Makes the items due that wait for a scheduled retry, and keeps its original due time. */
     void retryScheduled(long instanceNo, Instant now) {
         for (UnsettledItem entry : waiting(instanceNo)) {
-            Integer retries = scheduledRetries.get(entry.key());
-            if (retries != null
+            if (scheduledRetries.containsKey(entry.key())
                     && entry.due().isAfter(now)
                     && !entry.cause().equals(Claims.DEFERRED)
                     && !failedAttempts.getOrDefault(entry.key(), List.of()).contains(entry.attempts())) {
-                undoLog.put(scheduledRetries, entry.key(), Math.max(1, retries - 1));
+                undoLog.put(scheduledDue, entry.key(), scheduledDue.getOrDefault(entry.key(), entry.due()));
                 put(entry.to(ItemState.WAITING, now));
             }
         }
@@ -612,6 +617,7 @@ final class ClaimTable {
                     && erasures.mayQuote(entry.item().entityNo(), entry.item().version(), entry.since(), grace)) {
                 if (isScheduled) {
                     undoLog.put(scheduledRetries, entry.key(), 1);
+                    undoLog.remove(scheduledDue, entry.key());
                 }
                 put(new UnsettledItem(
                         entry.item(), ItemState.WAITING, now, entry.attempts(), 0, entry.cause(), entry.since()));
@@ -756,9 +762,13 @@ final class ClaimTable {
         }
         holdSuccessors(owned(claim).orElseThrow(), now);
         ItemKey key = new ItemKey(claim.line(), claim.no());
-        int retries = scheduledRetries.getOrDefault(key, 0) + 1;
-        undoLog.put(scheduledRetries, key, retries);
-        return retries;
+        int retries = scheduledRetries.getOrDefault(key, 0);
+        if (retries > 0 && scheduledDue.getOrDefault(key, now).isAfter(now)) {
+            return retries;
+        }
+        undoLog.remove(scheduledDue, key);
+        undoLog.put(scheduledRetries, key, retries + 1);
+        return retries + 1;
     }
 
     /** Returns the held items that are waiting or in flight. */

@@ -19,7 +19,7 @@ WITH shift AS (
       FROM shift s
 ), items AS (
     UPDATE {{schema}}.queue_held h
-       SET due_at = h.due_at - s.amount, held_at = h.held_at - s.amount
+       SET due_at = h.due_at - s.amount, held_at = h.held_at - s.amount, scheduled_due_at = h.scheduled_due_at - s.amount
       FROM shift s
      WHERE h.state = 'DEAD' OR h.state = 'WAITING' AND h.due_at < statement_timestamp() + interval '50 years' -- not suspended
 ), blocks AS (

@@ -3,7 +3,7 @@
 -- Parameters: 1 grace period (microseconds)
 -- Reads: all of queue_held; erasure by one probe per such row · Writes: queue_held · Locks: the changed rows, skipping locked ones
 update ${schema}.queue_held h
-   set state = 'WAITING', due_at = now(), failures = 0, scheduled_retries = least(h.scheduled_retries, 1)
+   set state = 'WAITING', due_at = now(), failures = 0, scheduled_retries = least(h.scheduled_retries, 1), scheduled_due_at = null
  where h.ctid = any (array(
        select b.ctid from ${schema}.queue_held b
         cross join lateral (select r.version, r.erased_at from ${schema}.erasure r where r.entity_no = b.entity_no limit 1) r

@@ -1,8 +1,9 @@
--- Makes the items due that wait for a scheduled retry, and takes that retry off their count. A null :tenant or :id matches any.
+-- Makes the items due that wait for a scheduled retry. A null :tenant or :id matches any.
+-- MUST keep the first original due time, or restarts that are more frequent than the interval would keep the schedule from ending.
 -- Reads: all of queue_held_due, so neither healthy instances nor the backlog; queue_instance by primary key
 -- Writes: queue_held · Locks: those rows, except ones that a consumer is claiming
 update ${schema}.queue_held h
-   set due_at = now(), scheduled_retries = greatest(1, h.scheduled_retries - 1)
+   set due_at = now(), scheduled_due_at = coalesce(h.scheduled_due_at, h.due_at)
  where h.ctid = any (array(
        select k.ctid from ${schema}.queue_held k
         cross join lateral (select n.queue, n.tenant, n.id from ${schema}.queue_instance n where n.no = k.instance limit 1) i

@@ -27,6 +27,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Future;
 import java.util.stream.Stream;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 
 /** Tests claims, acknowledgements and the other outcomes of queue items. */
@@ -332,6 +333,48 @@ abstract class ClaimContract<T> extends QueueFixture<T> {
         claims.hold(early, Holding.retry(MINUTE, Claims.DEFERRED));
         store.itemRetries().retryScheduled(QUEUE, null, null);
         assertThat(claim(instanceNo, 1)).isEmpty();
+    }
+
+    @Test
+    void an_early_retry_is_counted_once_its_first_due_time_has_passed() {
+        long instanceNo = withScheduledRetry(Duration.ofMillis(300));
+
+        Awaitility.await().pollInSameThread().until(() -> failEarly(instanceNo) == 2);
+
+        assertThat(failEarly(instanceNo)).isEqualTo(2);
+    }
+
+    @Test
+    void a_requeue_voids_the_due_time_of_an_early_retry() {
+        long instanceNo = withScheduledRetry(MINUTE);
+        assertThat(failEarly(instanceNo)).isOne();
+        store.itemRetries().retryScheduled(QUEUE, null, null);
+        claims.hold(claim(instanceNo, 1), Holding.rejected("declined"));
+        claims.requeue(instanceNo, Optional.empty());
+
+        Claim requeued = claim(instanceNo, 1).get(0);
+        assertThat(store.itemRetries().countTransientFailure(requeued)).isOne();
+        assertThat(store.itemRetries().countTransientFailure(requeued)).isEqualTo(2);
+    }
+
+    /** Returns an instance whose only item has one counted failure. */
+    private long withScheduledRetry(Duration dueIn) {
+        long instanceNo =
+                registerAndEnqueue(InstanceSpec.of("actor"), read(assets(0)).subList(0, 1));
+        claims.hold(claim(instanceNo, 1), Holding.retry(Duration.ZERO, "down"));
+        List<Claim> again = claim(instanceNo, 1);
+        store.itemRetries().countTransientFailure(again.get(0));
+        claims.hold(again, Holding.retry(dueIn, "down"));
+        return instanceNo;
+    }
+
+    /** Acts as a consumer that starts and fails the item again. Returns the item's count. */
+    private int failEarly(long instanceNo) {
+        store.itemRetries().retryScheduled(QUEUE, null, null);
+        List<Claim> early = claim(instanceNo, 1);
+        int count = store.itemRetries().countTransientFailure(early.get(0));
+        claims.hold(early, Holding.retry(MINUTE, "down"));
+        return count;
     }
 
     @Test
