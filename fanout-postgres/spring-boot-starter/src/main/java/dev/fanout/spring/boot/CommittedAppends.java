@@ -17,8 +17,10 @@ import java.util.List;
  * }
  * </pre>
  *
- * <p>The list includes the appends of the starter's {@link EventAppender}. It omits what Spring has rolled back or a replay has ignored, and the
- * appends of other threads, of a test double and of {@code Fanout.append}. Not thread-safe.
+ * <p>The list includes the appends of the starter's {@link EventAppender}. It omits what a replay has ignored, and whatever was
+ * rolled back: by Spring, to a savepoint, or by PostgreSQL at the commit after a caught SQL error. That check costs a collecting thread
+ * one statement per append and one per commit. The list also omits the appends of other threads, of a test double and of
+ * {@code Fanout.append}. Not thread-safe.
  *
  * @since 0.12.0
  */

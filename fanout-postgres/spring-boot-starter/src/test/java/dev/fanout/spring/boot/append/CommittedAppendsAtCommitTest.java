@@ -7,4 +7,9 @@ class CommittedAppendsAtCommitTest extends CommittedAppendsTest {
     String[] properties() {
         return new String[] {"fanout.publish=at-commit"};
     }
+
+    @Override
+    void publishNow(String id) {
+        append(id);
+    }
 }

@@ -28,10 +28,15 @@ import org.junit.jupiter.api.TestInstance;
 import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
 import org.springframework.boot.test.util.TestPropertyValues;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
+import org.springframework.dao.DuplicateKeyException;
 import org.springframework.dao.InvalidDataAccessApiUsageException;
+import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DataSourceUtils;
+import org.springframework.jdbc.support.JdbcTransactionManager;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionDefinition;
+import org.springframework.transaction.support.TransactionSynchronization;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.transaction.support.TransactionTemplate;
 
 @FanoutTest
@@ -55,6 +60,7 @@ class CommittedAppendsTest {
     }
 
     private AnnotationConfigApplicationContext context;
+    private DataSource otherPool;
 
     String[] properties() {
         return new String[0];
@@ -62,6 +68,8 @@ class CommittedAppendsTest {
 
     @BeforeAll
     void start(TestDatabase database) {
+        database.execute("create table taken (id int primary key); insert into taken values (1)");
+        otherPool = database.pool(1);
         context = AppenderFixture.context(database);
         TestPropertyValues.of(properties()).applyTo(context);
         context.register(Totals.class);
@@ -126,6 +134,121 @@ class CommittedAppendsTest {
     }
 
     @Test
+    void a_commit_that_postgresql_turns_into_a_rollback_lists_nothing() {
+        try (var committed = CommittedAppends.collect()) {
+            commit(() -> {
+                publishNow("aborted");
+                catchDuplicateKey();
+            });
+            assertThat(committed.list()).isEmpty();
+
+            commit(() -> publish("aborted"));
+            assertThat(names(committed)).containsExactly("aborted/1");
+        }
+    }
+
+    @Test
+    void an_error_that_the_last_callback_catches_lists_nothing() {
+        try (var committed = CommittedAppends.collect()) {
+            commit(() -> {
+                append("late");
+                TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
+                    @Override
+                    public void beforeCompletion() {
+                        catchDuplicateKey();
+                    }
+                });
+            });
+
+            assertThat(committed.list()).isEmpty();
+        }
+    }
+
+    @Test
+    void an_aborted_transaction_does_not_affect_one_around_it_or_inside_it() {
+        TransactionTemplate independent = template(TransactionDefinition.PROPAGATION_REQUIRES_NEW);
+        try (var committed = CommittedAppends.collect()) {
+            commit(() -> {
+                append("outer");
+                independent.executeWithoutResult(inner -> {
+                    append("aborted-inner");
+                    catchDuplicateKey();
+                });
+            });
+            commit(() -> {
+                append("aborted-outer");
+                catchDuplicateKey();
+                independent.executeWithoutResult(inner -> append("inner"));
+            });
+
+            assertThat(names(committed)).containsExactly("outer/1", "inner/1");
+        }
+    }
+
+    @Test
+    void an_error_that_a_nested_transaction_rolls_back_keeps_the_other_appends() {
+        try (var committed = CommittedAppends.collect()) {
+            commit(() -> {
+                append("recovered");
+                rollBackNested(() -> {
+                    append("recovered");
+                    catchDuplicateKey();
+                });
+            });
+
+            assertThat(names(committed)).containsExactly("recovered/1");
+        }
+    }
+
+    @Test
+    void a_rollback_to_a_savepoint_of_sql_removes_the_later_appends() {
+        try (var committed = CommittedAppends.collect()) {
+            commit(() -> {
+                append("sql-kept");
+                jdbc().execute("savepoint mine");
+                append("sql-undone");
+                append("sql-undone");
+                jdbc().execute("rollback to mine");
+                append("sql-kept");
+                jdbc().execute("savepoint last");
+                append("sql-undone");
+                jdbc().execute("rollback to last");
+            });
+
+            assertThat(names(committed)).containsExactly("sql-kept/1", "sql-kept/2");
+        }
+    }
+
+    @Test
+    void a_savepoint_of_another_data_source_removes_nothing() {
+        var other = new TransactionTemplate(new JdbcTransactionManager(otherPool));
+        try (var committed = CommittedAppends.collect()) {
+            other.executeWithoutResult(outer -> commit(() -> {
+                Object savepoint = outer.createSavepoint();
+                append("surrounded");
+                outer.rollbackToSavepoint(savepoint);
+            }));
+
+            assertThat(names(committed)).containsExactly("surrounded/1");
+        }
+    }
+
+    @Test
+    void only_a_thread_that_collects_runs_the_check() {
+        Runnable unchecked = () -> commit(() -> {
+            append("cost");
+            assertThat(jdbc().queryForObject("select current_setting('fanout.collected_writes', true)", String.class))
+                    .isNullOrEmpty();
+        });
+        unchecked.run();
+        try (var committed = CommittedAppends.collect()) {
+            CompletableFuture.runAsync(unchecked, task -> new Thread(task).start())
+                    .join();
+            assertThat(committed.list()).isEmpty();
+        }
+    }
+
+    @Test
     void an_event_in_its_fallback_transaction_is_listed() {
         try (var committed = CommittedAppends.collect()) {
             context.publishEvent(new Viewed("viewed"));
@@ -186,8 +309,22 @@ class CommittedAppendsTest {
         List.of(ids).forEach(id -> context.publishEvent(new Placed(id)));
     }
 
-    private void append(String id) {
+    void append(String id) {
         context.getBean(EventAppender.class).append(AppenderFixture.placed(id));
+    }
+
+    /** With at-commit, a pending event would make the commit of an aborted transaction throw. */
+    void publishNow(String id) {
+        publish(id);
+    }
+
+    private void catchDuplicateKey() {
+        assertThatThrownBy(() -> jdbc().update("insert into taken values (1)"))
+                .isInstanceOf(DuplicateKeyException.class);
+    }
+
+    private JdbcTemplate jdbc() {
+        return new JdbcTemplate(context.getBean(DataSource.class));
     }
 
     private void commit(Runnable work) {

@@ -65,21 +65,38 @@ public final class TransactionTracker implements BeanPostProcessor, EnvironmentA
      */
     public static void track(ConfigurableTransactionManager manager) {
         if (manager instanceof DataSourceTransactionManager jdbc) {
-            onBegin(manager, begun -> LiveTransaction.begin(jdbc.getDataSource(), begun.isReadOnly(), null));
+            listen(manager, begun -> LiveTransaction.begin(jdbc.getDataSource(), begun.isReadOnly(), null));
         } else if (JPA_PRESENT && JpaTransaction.supports(manager)) {
-            onBegin(manager, begun -> JpaTransaction.begin(manager, begun.isReadOnly()));
+            listen(manager, begun -> JpaTransaction.begin(manager, begun.isReadOnly()));
         }
     }
 
-    private static void onBegin(ConfigurableTransactionManager manager, Consumer<TransactionExecution> action) {
+    private static void listen(ConfigurableTransactionManager manager, Consumer<TransactionExecution> onBegin) {
         addListener(manager, new TransactionExecutionListener() {
             @Override
             public void afterBegin(TransactionExecution transaction, @Nullable Throwable failure) {
                 if (failure == null && transaction.isNewTransaction()) {
-                    action.accept(transaction);
+                    onBegin.accept(transaction);
+                }
+            }
+
+            @Override
+            public void beforeCommit(TransactionExecution transaction) {
+                if (AppendCollector.isOpen()) {
+                    ifNew(transaction, LiveTransaction::checkCollectedAtCommit);
                 }
             }
         });
+    }
+
+    private static void ifNew(TransactionExecution transaction, Consumer<LiveTransaction> action) {
+        if (transaction.isNewTransaction() && TransactionSynchronizationManager.isSynchronizationActive()) {
+            for (Object synchronization : TransactionSynchronizationManager.getSynchronizations()) {
+                if (synchronization instanceof LiveTransaction live) {
+                    action.accept(live);
+                }
+            }
+        }
     }
 
     /** The application may have set an immutable list. */
@@ -130,16 +147,6 @@ public final class TransactionTracker implements BeanPostProcessor, EnvironmentA
             RuntimeException failure = failures.remove(transaction);
             if (failure != null) {
                 throw failure;
-            }
-        }
-
-        private static void ifNew(TransactionExecution transaction, Consumer<LiveTransaction> action) {
-            if (transaction.isNewTransaction() && TransactionSynchronizationManager.isSynchronizationActive()) {
-                for (Object synchronization : TransactionSynchronizationManager.getSynchronizations()) {
-                    if (synchronization instanceof LiveTransaction live) {
-                        action.accept(live);
-                    }
-                }
             }
         }
     }

@@ -45,6 +45,7 @@ import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
 import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
+import org.springframework.dao.DuplicateKeyException;
 import org.springframework.dao.InvalidDataAccessApiUsageException;
 import org.springframework.dao.OptimisticLockingFailureException;
 import org.springframework.dao.QueryTimeoutException;
@@ -353,6 +354,23 @@ class JpaAppendTest {
             assertThat(committed.list())
                     .extracting(append -> append.entity().id())
                     .containsExactly(String.valueOf(purchase.id));
+        }
+    }
+
+    @Test
+    void an_error_that_a_callback_of_the_last_flush_catches_leaves_nothing_collected() {
+        JdbcTemplate jdbc = new JdbcTemplate(context.getBean(DataSource.class));
+        try (var committed = CommittedAppends.collect()) {
+            withPurchase(purchase -> {
+                context.publishEvent(new Placed(purchase));
+                purchase.note = "changed";
+                purchase.onWrite =
+                        () -> assertThatThrownBy(() -> jdbc.update("insert into purchase (id) values (?)", id))
+                                .isInstanceOf(DuplicateKeyException.class);
+            });
+
+            assertThat(types(id)).isEmpty();
+            assertThat(committed.list()).isEmpty();
         }
     }
 
