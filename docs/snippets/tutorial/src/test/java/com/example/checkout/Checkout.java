@@ -7,14 +7,17 @@ import dev.fanout.Fanout;
 import dev.fanout.spring.boot.CommittedAppends;
 import java.sql.Connection;
 import java.time.Duration;
+import org.springframework.jdbc.core.JdbcTemplate;
 
 class Checkout {
     private final Orders orders;
     private final Fanout<Connection> fanout;
+    private final JdbcTemplate jdbc;
 
-    Checkout(Orders orders, Fanout<Connection> fanout) {
+    Checkout(Orders orders, Fanout<Connection> fanout, JdbcTemplate jdbc) {
         this.orders = orders;
         this.fanout = fanout;
+        this.jdbc = jdbc;
     }
 
     // snippet: await-published
@@ -27,7 +30,8 @@ class Checkout {
                     return orders.totalFromOrders(); // the read model lacks the order
                 }
             }
-            return orders.totalFromReadModel();
+            // Query the values. A JPA entity that this request has already loaded keeps its old state.
+            return jdbc.queryForObject("select cents from total", Long.class);
         }
     }
     // end
