@@ -389,6 +389,9 @@ public final class Fanout<T> implements AutoCloseable {
      * Waits until a child has applied an append. The append's transaction must have committed. A child that was
      * attached at the tail never applies earlier events, so waiting for those always times out.
      *
+     * <p>With the Spring Boot starter, a wait outside a transaction first returns the idle connection of the thread's Hibernate session
+     * to the pool. The session keeps its entities, so read the result with a query that selects values.
+     *
      * @param child the name of a declared child
      * @param appended the result of the append
      * @param timeout the maximum time to wait

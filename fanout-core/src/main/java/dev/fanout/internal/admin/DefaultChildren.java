@@ -224,6 +224,7 @@ public final class DefaultChildren<T> implements Children<T>, ParkedOperations {
         if (version < 1) {
             throw new IllegalArgumentException("an event's version is 1 or more, not " + version);
         }
+        engine.engineConfig().beforeWait().run();
         return new DiscardRequest(engine.store(), attached(child), Objects.requireNonNull(entity, "entity"), version)
                 .submit(Objects.requireNonNull(timeout, "timeout"));
     }

@@ -248,6 +248,7 @@ public final class DefaultInspector implements Inspector, Diagnostics, DeliveryT
 
     @Override
     public Status observeStatus() {
+        engine.engineConfig().beforeWait().run();
         return new StatusObserver(engine).observe();
     }
 

@@ -91,6 +91,7 @@ public final class DefaultRebuilds<T> implements Rebuilds<T> {
             throw new IllegalArgumentException(
                     "timeout " + timeout + " of a rebuild request; use more than zero and at most one day");
         }
+        engine.engineConfig().beforeWait().run();
         History history = known(child);
         Platform platform = engine.store().platform();
         RebuildRequests.Request request =
@@ -151,6 +152,7 @@ public final class DefaultRebuilds<T> implements Rebuilds<T> {
     @Override
     public Optional<Rebuild> await(String child, Duration timeout, Consumer<? super Progress> watcher) {
         Objects.requireNonNull(watcher, "watcher");
+        engine.engineConfig().beforeWait().run();
         Platform platform = engine.store().platform();
         long end = platform.nanoTime() + AsyncCalls.nanos(Objects.requireNonNull(timeout, "timeout"));
         Optional<Rebuild> now = latest(child);

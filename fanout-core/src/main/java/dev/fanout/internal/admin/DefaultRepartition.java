@@ -154,6 +154,7 @@ public final class DefaultRepartition implements Repartition {
     @Override
     public boolean await(Duration timeout, Consumer<? super Progress> watcher) {
         Objects.requireNonNull(watcher, "watcher");
+        engine.engineConfig().beforeWait().run();
         long end = platform.nanoTime() + AsyncCalls.nanos(Objects.requireNonNull(timeout, "timeout"));
         while (!report(watcher)) {
             long left = end - platform.nanoTime();

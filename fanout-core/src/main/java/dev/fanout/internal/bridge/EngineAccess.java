@@ -88,6 +88,9 @@ public final class EngineAccess {
         /** Overrides {@link #impliedHistory}, before or after that call, for a child that the application wants at the tail. */
         void declineHistory(String child);
 
+        /** Sets a step that runs on the caller's thread at the start of each wait of the API, such as {@code awaitApplied}. */
+        void beforeWait(Runnable step);
+
         /** Adds a step that runs when the engine is built, before the declarations are validated. */
         void beforeBuild(Completion completion);
 

@@ -259,6 +259,7 @@ final class LocalSubscription implements Subscription {
     @Override
     public boolean stop(Duration timeout) {
         long nanos = AsyncCalls.nanos(Objects.requireNonNull(timeout, "timeout"));
+        config.beforeWait().run();
         CompletableFuture<Void> unused = end();
         onStop.accept(this);
         if (ended.isDone() || platform.isInside() || platform.await(ended, nanos)) {

@@ -40,6 +40,7 @@ import org.jspecify.annotations.Nullable;
  * @param fanoutInterceptorChain run around appends and calls of user code
  * @param serialChildren the transactional children that run one call at a time across all partitions and processes
  * @param impliedHistory the children to which {@link ImpliedHistory} applies
+ * @param beforeWait runs on the caller's thread at the start of each wait of the API, before its first query
  * @param <T> the store's transaction handle
  */
 public record EngineConfig<T>(
@@ -62,6 +63,7 @@ public record EngineConfig<T>(
         Map<String, PeriodicWork> periodicWork,
         Set<String> serialChildren,
         Set<String> impliedHistory,
+        Runnable beforeWait,
         HandlerDeclarations handlers) {
 
     /** Copies the collections. */

@@ -293,6 +293,7 @@ public final class DocumentStream {
     }
 
     private ChangeWaiter waiter(String child, Duration timeout) {
+        context.engine().beforeWait();
         return new ChangeWaiter(
                 context, Objects.requireNonNull(child, "child"), Objects.requireNonNull(timeout, "timeout"));
     }

@@ -9,6 +9,7 @@ import dev.fanout.FanoutException;
 import dev.fanout.FanoutListener;
 import dev.fanout.StartRefusedException;
 import dev.fanout.Upcaster;
+import dev.fanout.internal.bridge.EngineAccess;
 import dev.fanout.internal.problem.RefusalReason;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.spring.boot.FanoutCustomizer;
@@ -26,6 +27,7 @@ import dev.fanout.spring.boot.internal.UnknownProperties;
 import dev.fanout.spring.boot.internal.handlers.MissingDataSource;
 import dev.fanout.spring.boot.internal.handlers.UnstoredEventListener;
 import dev.fanout.spring.boot.internal.tracing.MdcPropagation;
+import dev.fanout.spring.boot.internal.transaction.IdleSessions;
 import java.sql.Connection;
 import javax.sql.DataSource;
 import org.springframework.beans.factory.ObjectProvider;
@@ -96,6 +98,12 @@ public final class FanoutAutoConfiguration {
                 builder.interceptor(new MdcPropagation(properties.mdcKeys()));
             }
         };
+    }
+
+    @Bean
+    @ConditionalOnClass(name = {"org.hibernate.Session", "org.springframework.orm.jpa.EntityManagerHolder"})
+    FanoutCustomizer fanoutIdleSessions() {
+        return builder -> EngineAccess.of(builder).beforeWait(IdleSessions::releaseConnections);
     }
 
     @Bean

@@ -1,0 +1,45 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.spring.boot.internal.transaction;
+
+import jakarta.persistence.EntityManager;
+import org.hibernate.engine.spi.SessionImplementor;
+import org.hibernate.resource.jdbc.internal.LogicalConnectionManagedImpl;
+import org.hibernate.resource.jdbc.spi.LogicalConnectionImplementor;
+import org.springframework.orm.jpa.EntityManagerHolder;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+
+/**
+ * Keeps a waiting request from holding a connection that the awaited handler needs. Spring configures Hibernate to hold a session's
+ * connection until the session closes, which under open-in-view is the end of the request.
+ */
+public final class IdleSessions {
+
+    private IdleSessions() {}
+
+    /** Returns the idle connections of this thread's sessions to the pool. A session takes another when it needs one. */
+    public static void releaseConnections() {
+        // Still true in the callbacks after a commit, when Spring has yet to reset the connection's isolation level.
+        if (TransactionSynchronizationManager.isActualTransactionActive()) {
+            return;
+        }
+        for (Object resource :
+                TransactionSynchronizationManager.getResourceMap().values()) {
+            if (resource instanceof EntityManagerHolder holder) {
+                release(holder.getEntityManager());
+            }
+        }
+    }
+
+    private static void release(EntityManager manager) {
+        if (manager.isOpen() && manager.getDelegate() instanceof SessionImplementor session) {
+            LogicalConnectionImplementor connection =
+                    session.getJdbcCoordinator().getLogicalConnection();
+            // A session that was given its connection could not take another. An open result is a registered resource.
+            if (connection instanceof LogicalConnectionManagedImpl
+                    && !session.isTransactionInProgress()
+                    && !connection.getResourceRegistry().hasRegisteredResources()) {
+                connection.manualDisconnect();
+            }
+        }
+    }
+}
