@@ -6,6 +6,9 @@ An activation fences the relay, and notes the highest committed seq as the bound
 boundary. It replays the committed events of S and its sources, except an entity's versions from its first one in transit.
 The cursor delivers the rest.
 Claim: the child receives every event exactly once, and each entity's in order.
+Move: a child of A moves to its own stream, which includes A and B. The move fences the relay, and copies A's unread records at the
+same positions. The former owner reads on in A's log until it stops. The next owner rewinds once to A's head at the move.
+Claim: the child applies every event of A, and of B since the move, exactly once and each entity's in order.
 Each safeguard removed must lose or repeat an event. Run: python3 inclusion.py
 """
 
@@ -64,6 +67,51 @@ def run(events, sources="AB", fence=True, first_source=True, skip=True, sees_cop
     return None, len(seen)
 
 
+def run_move(events, fence=True, rewind=True, gates=True, former_first=True):
+    rows = tuple((i, stream) for i, (_, route) in enumerate(events) for stream in route)
+    order = "AB" if former_first else "BA"
+    # rows published; the logs of A and of the own stream; A's head and the rows published at the move; whether the relay copies;
+    # whether the former owner runs; cursor; applied events. An owner that is killed only stops, because a checkpoint is atomic.
+    names = ("published", "log", "own", "move", "copies", "former", "cursor", "applied")
+    first = (0, (), None, None, False, True, 0, ())
+    todo, seen = [first], {first}
+    while todo:
+        published, log, own, move, copies, former, cursor, applied = state = todo.pop()
+
+        def changed(**new):
+            return tuple(new.get(name, old) for name, old in zip(names, state))
+
+        out = []
+        if published < len(rows):
+            i, stream = rows[published]
+            is_copied = copies and stream == next(s for s in order if s in events[i][1])
+            out.append(changed(published=published + 1, log=log + (i,) * (stream == "A"), own=own + (i,) if is_copied else own))
+        if move is None:
+            out.append(changed(own=log, move=(len(log), published), copies=fence))
+        elif not copies:
+            out.append(changed(copies=True))  # a new lease
+        if move is not None and former:
+            out.append(changed(former=False, cursor=min(cursor, move[0]) if rewind else cursor))
+        read = log if former else own
+        if cursor < len(read):
+            i = read[cursor]
+            is_gated = gates and any(j >= i and events[j][0] == events[i][0] for j in applied)
+            out.append(changed(cursor=cursor + 1, applied=applied + (i,) * (not is_gated)))
+        if not out:
+            required = {i for at, (i, stream) in enumerate(rows) if stream == "A" or at >= move[1]}
+            in_order = sorted(applied, key=lambda i: events[i][0]) == sorted(set(applied), key=lambda i: (events[i][0], i))
+            if not in_order or not required <= set(applied) or len(set(own)) < len(own):
+                return f"applied {applied} of {events} from the log {own}", len(seen)
+        for nxt in out:
+            if nxt not in seen:
+                seen.add(nxt)
+                todo.append(nxt)
+    return None, len(seen)
+
+
+MOVES = ((("X", "A"), ("Y", "B"), ("X", "A"), ("Y", "B"), ("Z", "A")),
+         (("X", "AB"), ("Y", "B"), ("X", "BA"), ("Z", "A")))
+
 CASES = ((("X", "A"), ("Y", "B"), ("X", "A"), ("Y", "B")),
          (("X", "AB"), ("X", "BA"), ("Y", "A")),
          (("X", "A"), ("X", "B"), ("Y", "SA")),
@@ -80,5 +128,16 @@ if __name__ == "__main__":
                         ("records before the boundary stay in transit", dict(skip=False)),
                         ("rows that will be copied are not in transit", dict(sees_copies=False))):
         found = next((bad for case in CASES for bad in [run(case, **wrong)[0]] if bad), None)
+        print(f"{name}: {found}")
+        assert found
+    for case in MOVES:
+        bad, states = run_move(case)
+        print(f"move {case}: {states} states, {bad or 'all events once, in order'}")
+        assert bad is None
+    for name, wrong in (("the move does not fence the relay", dict(fence=False)),
+                        ("the next owner does not rewind", dict(rewind=False)),
+                        ("no gates drop the repeated records", dict(gates=False)),
+                        ("the former stream is not the first source", dict(former_first=False))):
+        found = next((bad for case in MOVES for bad in [run_move(case, **wrong)[0]] if bad), None)
         print(f"{name}: {found}")
         assert found

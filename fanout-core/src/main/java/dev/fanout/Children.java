@@ -109,6 +109,9 @@ public interface Children<T> {
      * and writes made outside the delivery's transaction remain. Also cancels the child's rebuild, and the rebuilds of
      * all children downstream of the stream that it publishes to.
      *
+     * <p>Also deletes the stream that the Spring Boot starter has declared for this handler alone, unless that stream has a history
+     * policy or a running process still declares the handler. In the latter case, call this again after removing the handler.
+     *
      * @param child the child's name
      * @return false if the child was not attached
      * @throws UnknownChildException if there is no such child

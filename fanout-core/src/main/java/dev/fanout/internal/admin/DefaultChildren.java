@@ -109,6 +109,7 @@ public final class DefaultChildren<T> implements Children<T>, ParkedOperations {
         }
         boolean changed = attachments().detach(child);
         engine.changed();
+        new StreamDeletion<>(engine).deleteOwnStream(child);
         return changed;
     }
 

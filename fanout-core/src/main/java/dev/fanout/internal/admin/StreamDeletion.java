@@ -8,7 +8,9 @@ import dev.fanout.internal.lag.DetachedChildProblems;
 import dev.fanout.internal.runtime.SanitizingLogger;
 import dev.fanout.internal.store.Attachments;
 import dev.fanout.internal.store.Attachments.Deletion;
+import dev.fanout.internal.store.Inclusions;
 import dev.fanout.internal.store.Layout;
+import dev.fanout.internal.store.Leases;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -50,6 +52,32 @@ public final class StreamDeletion<T> {
         DetachedChildProblems.resolve(engine.store(), deletedChildren);
         engine.changed();
         LOG.info("deleted stream={} rows={}", stream, removed);
+    }
+
+    /**
+     * Deletes the own stream of a detached handler, into which the relay would keep copying. Keeps it while a process may attach the
+     * handler again, while it has another child, and if its history policy may be what keeps the events of its sources.
+     */
+    void deleteOwnStream(String handler) {
+        List<Attachments.Stored> all = engine.store().attachments().all();
+        Leases.Survey survey = engine.store().leases().survey();
+        if (engine.services().childRegistry().find(handler).isPresent()
+                || survey.nodes().stream().anyMatch(node -> node.children().contains(handler))) {
+            return;
+        }
+        all.stream()
+                .filter(one -> one.attachment().child().equals(handler) && one.state() == Attachments.State.DETACHED)
+                .flatMap(one -> survey.layout().stream(one.attachment().stream()).stream())
+                .filter(own -> Inclusions.isOwn(own.name()) && own.entityTypes().isEmpty())
+                .filter(own -> !survey.layout().sources(own).isEmpty())
+                .filter(own -> all.stream()
+                                .filter(one -> one.attachment().stream() == own.no())
+                                .count()
+                        == 1)
+                .filter(own -> engine.engineConfig().streams().stream()
+                        .noneMatch(spec -> spec.name().equals(own.name())))
+                .filter(own -> !engine.store().history().policies().containsKey(own.no()))
+                .forEach(own -> delete(own.name()));
     }
 
     private static Set<String> childNames(Attachments attachments) {

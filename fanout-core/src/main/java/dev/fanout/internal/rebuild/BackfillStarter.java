@@ -36,7 +36,7 @@ public final class BackfillStarter<T> implements Worker {
     private static final Duration REPORT_AFTER = Duration.ofSeconds(3);
     private static final Duration REPORT_FOR = Duration.ofSeconds(10);
 
-    /** Another process can add a source, which the layout does not show. */
+    /** Another process can add a gain, which the layout does not show. */
     private static final Duration CHECK_EVERY = Duration.ofSeconds(10);
 
     /** Keeps the search of a long history from occupying a core of the database. */

@@ -7,6 +7,7 @@ import dev.fanout.StreamSpec;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 
 /**
  * Decides which {@link Inclusions} a store accepts. It judges the stored layout, and so covers other processes' declarations.
@@ -14,6 +15,38 @@ import java.util.Optional;
  * @param sources the stored sources, by stream number
  */
 public record InclusionRules(Layout layout, Map<Integer, List<Integer>> sources) {
+
+    public InclusionRules(Layout layout) {
+        this(layout, new TreeMap<>(layout.sources()));
+    }
+
+    /** A child, by its stored name, that leaves its {@code former} stream for the new stream {@code own}. */
+    public record Move(String child, Layout.Stream former, String own) {}
+
+    /** Returns the moves that a declaration asks for. */
+    public static List<Move> moves(Layout layout, Declaration declaration) {
+        return declaration.children().stream()
+                .filter(child -> Inclusions.isOwn(child.stream())
+                        && layout.stream(child.stream()).isEmpty())
+                .flatMap(child -> layout
+                        .attachment(child.name())
+                        .or(() -> Optional.ofNullable(child.renamedFrom()).flatMap(layout::attachment))
+                        .map(stored -> new Move(
+                                stored.child(), layout.stream(stored.stream()).orElseThrow(), child.stream()))
+                        .stream())
+                .filter(move -> declaration.streams().stream()
+                        .anyMatch(own -> own.name().equals(move.own())
+                                && own.included().containsAll(sourcesAfterMove(layout, move.former()))))
+                .toList();
+    }
+
+    /** Returns what a stream must include to continue another: that one, or its sources if it has only their events. */
+    public static List<String> sourcesAfterMove(Layout layout, Layout.Stream former) {
+        List<Layout.Stream> sources = layout.sources(former);
+        return sources.isEmpty() || !former.entityTypes().isEmpty()
+                ? List.of(former.name())
+                : sources.stream().map(Layout.Stream::name).toList();
+    }
 
     /** Returns the declared sources that a stored stream lacks, and refuses unknown ones. */
     public List<Integer> missing(StreamSpec declared) {

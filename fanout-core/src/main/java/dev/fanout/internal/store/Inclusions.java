@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Gives a stream the events of the streams that it includes, its <em>sources</em>, and backfills new children.
@@ -14,6 +15,11 @@ import java.util.TreeSet;
  * readers of the history accept the events of all {@linkplain #roots roots}. Opening a store records the declared sources. They
  * take effect in a transaction that fences the lane's relay, and notes the highest sequence number as the <em>boundary</em>. The
  * log lacks events up to it, so a rebuild starts only behind them. {@code docs/models/inclusion.py} checks every interleaving.
+ *
+ * <p>Opening a store <em>moves</em> a child to its {@linkplain #OWN own stream}, if that is new and includes what the child has
+ * read so far. The move fences the relay, and copies the unread records at the same positions, so that cursors, gates and parked
+ * events stay valid. It does not fence the child's owner, which would then repeat its last calls. That owner may read on in the
+ * former log, whose later positions hold other events. So the next owner {@linkplain #rewindMoved rewinds} once.
  */
 public interface Inclusions {
 
@@ -22,6 +28,9 @@ public interface Inclusions {
 
     /** Starts the epoch that the backfill gives such a child. A stored format. */
     String BACKFILLED = AttachmentEpochs.HISTORY_BACKFILL;
+
+    /** Ends the name of the stream that the starter declares for one handler. A stored format: release 0.12 accepts its last word. */
+    String OWN = "-handler-history";
 
     /** Reads the sources of each stream that has some, by stream number. They may not be in effect yet. */
     Map<Integer, List<Integer>> sources();
@@ -41,6 +50,19 @@ public interface Inclusions {
      * @throws dev.fanout.StartRefusedException if it cannot start yet
      */
     void backfill(History.Order order, int attachment);
+
+    /**
+     * Takes a moved child's cursor back to the position from which its two logs differ, at the first call for a partition. The
+     * gates then drop the events that the child has had. A new owner MUST call it before it reads the cursor.
+     *
+     * @throws FencedException if the lease is lost
+     */
+    void rewindMoved(Lease lease, Attachment child, int partition);
+
+    /** Returns whether a stream's name is that of a handler's own stream. */
+    static boolean isOwn(@Nullable String stream) {
+        return stream != null && stream.endsWith(OWN);
+    }
 
     /** Returns a store's {@link #sources()}. */
     static Map<Integer, List<Integer>> sources(Storage<?> store) {

@@ -22,9 +22,14 @@ import java.util.function.BinaryOperator;
  * @param rebuilds the rebuilds in progress
  * @param barriers for each attachment that still reads a sealed partition set, the index of that set, by attachment
  *     number (see {@link Repartitioning})
+ * @param sources the sources of each stream that includes others, by stream number (see {@link Inclusions})
  */
 public record Layout(
-        List<Stream> streams, List<Attachment> attachments, List<Rebuilding> rebuilds, Map<Integer, Integer> barriers) {
+        List<Stream> streams,
+        List<Attachment> attachments,
+        List<Rebuilding> rebuilds,
+        Map<Integer, Integer> barriers,
+        Map<Integer, List<Integer>> sources) {
 
     /** The maximum number of partitions in all sets of a stream. */
     private static final int ALL_PARTITIONS = 4096;
@@ -37,7 +42,7 @@ public record Layout(
      * @param rebuilds the rebuilds in progress
      */
     public Layout(List<Stream> streams, List<Attachment> attachments, List<Rebuilding> rebuilds) {
-        this(streams, attachments, rebuilds, Map.of());
+        this(streams, attachments, rebuilds, Map.of(), Map.of());
     }
 
     /**
@@ -327,6 +332,19 @@ public record Layout(
         attachments = List.copyOf(attachments);
         rebuilds = List.copyOf(rebuilds);
         barriers = Map.copyOf(barriers);
+        sources = Map.copyOf(sources);
+    }
+
+    /**
+     * Returns the streams that a stream includes. They may not be in effect yet.
+     *
+     * @param stream a stream of this layout
+     * @return its sources, in the order of their inclusion
+     */
+    public List<Stream> sources(Stream stream) {
+        return sources.getOrDefault(stream.no(), List.of()).stream()
+                .flatMap(no -> stream(no).stream())
+                .toList();
     }
 
     /**

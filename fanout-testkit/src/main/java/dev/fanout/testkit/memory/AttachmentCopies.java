@@ -40,6 +40,21 @@ final class AttachmentCopies {
                 original.formerNames());
     }
 
+    static Attachment moved(Attachment original, int stream) {
+        return new Attachment(
+                original.no(),
+                original.child(),
+                original.kind(),
+                stream,
+                original.epoch(),
+                original.paused(),
+                original.delay(),
+                original.target(),
+                original.generation(),
+                original.kindChanged(),
+                original.formerNames());
+    }
+
     static Attachment paused(Attachment original, boolean paused) {
         return new Attachment(
                 original.no(),

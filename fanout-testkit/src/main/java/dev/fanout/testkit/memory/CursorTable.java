@@ -51,8 +51,13 @@ final class CursorTable {
     }
 
     void rewind(CursorKey cursorKey, long end) {
+        rewind(cursorKey, end, 0);
+    }
+
+    /** Also takes events that the cursor will park again off its count. */
+    void rewind(CursorKey cursorKey, long end, long unplaced) {
         Cursor known = cursor(cursorKey);
-        undoLog.put(cursors, cursorKey, new Cursor(known.step() + 1, end, known.counts()));
+        undoLog.put(cursors, cursorKey, known.next(end, new Counts(0, 0, 0, 0, -unplaced, 0, 0)));
     }
 
     OptionalLong gate(Layout.Attachment attachment, long entity) {

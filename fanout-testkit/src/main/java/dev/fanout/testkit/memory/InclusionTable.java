@@ -2,6 +2,7 @@
 package dev.fanout.testkit.memory;
 
 import dev.fanout.internal.store.Inclusions;
+import dev.fanout.internal.store.Layout.Attachment;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
@@ -34,6 +35,7 @@ final class InclusionTable {
     static final Row NONE = new Row(List.of(), List.of(), 0);
 
     private final Map<Integer, Row> rows = new TreeMap<>();
+    private final Map<Integer, Map<Integer, Long>> divergences = new TreeMap<>();
     private final UndoLog undoLog;
 
     InclusionTable(UndoLog undoLog) {
@@ -60,6 +62,15 @@ final class InclusionTable {
 
     void remove(int stream) {
         undoLog.remove(rows, stream);
+    }
+
+    /** Returns the position from which a moved child's two logs differ, for each partition whose owner has yet to rewind. */
+    Map<Integer, Long> divergence(Attachment child) {
+        return new TreeMap<>(divergences.getOrDefault(child.no(), Map.of()));
+    }
+
+    void setDivergence(Attachment child, Map<Integer, Long> positions) {
+        undoLog.put(divergences, child.no(), positions);
     }
 
     /** Returns a stream and its sources that are in effect. */

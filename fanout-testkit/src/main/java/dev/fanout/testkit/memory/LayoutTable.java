@@ -58,13 +58,15 @@ final class LayoutTable {
 
     private final Map<String, Duration> replacedDelays = new HashMap<>();
     private final Map<String, Set<String>> unrouted = new HashMap<>();
+    private final InclusionTable inclusions;
     private final UndoLog undoLog;
     private final Sequence streamNumbers;
     private final Sequence attachmentNumbers;
     private boolean opened;
     private int timeline = 1;
 
-    LayoutTable(UndoLog undoLog) {
+    LayoutTable(UndoLog undoLog, InclusionTable inclusions) {
+        this.inclusions = inclusions;
         this.undoLog = undoLog;
         this.filters = new FilterHistoryTable(undoLog);
         this.streamNumbers = undoLog.sequence(1, UndoLog.AHEAD);
@@ -89,7 +91,8 @@ final class LayoutTable {
                 List.of(),
                 barriers.entrySet().stream()
                         .filter(barrier -> !hasEnded(barrier.getKey()))
-                        .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue)));
+                        .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue)),
+                inclusions.sources());
     }
 
     /** Seals a stream's current partition set and adds another. */
@@ -109,6 +112,22 @@ final class LayoutTable {
                 stream.partitioner(),
                 stream.retention(),
                 sizes);
+    }
+
+    /** Stores a stream with the settings of a child's present one, and lets the child and its generations read it. */
+    Stream move(String child, Stream former, String name) {
+        Stream own = new Stream(
+                Math.toIntExact(streamNumbers.next()),
+                name,
+                Set.of(),
+                former.partitions(),
+                former.lane(),
+                former.partitioner(),
+                former.retention(),
+                former.setSizes());
+        undoLog.put(streams, name, own);
+        generations(child).forEach(one -> put(one, AttachmentCopies.moved(one.attachment(), own.no())));
+        return own;
     }
 
     /** Stores which partition set an attachment reads. */
@@ -254,6 +273,7 @@ final class LayoutTable {
     Attachment renew(Attachment child, String epoch) {
         Attachment renewed = AttachmentCopies.renewed(child, attachmentNo(), child.child(), child.generation(), epoch);
         storeDropBehind(renewed.no(), dropsBehind(child));
+        inclusions.setDivergence(renewed, inclusions.divergence(child));
         change(child.child(), stored -> new Stored(renewed, stored.state(), true));
         return renewed;
     }
@@ -525,6 +545,20 @@ final class LayoutTable {
     private static Stored markExternalStores(Stored stored) {
         boolean external = !INSIDE.contains(stored.attachment().kind());
         return new Stored(stored.attachment(), stored.state(), stored.needsRebuild() || external);
+    }
+
+    /** Assigns the detached handlers of an own stream to its first source, so that they stay detached after its deletion. */
+    void keepDetachedHandlers(Stream stream) {
+        List<Integer> sources = inclusions.of(stream.no()).sources();
+        for (Stored one : Inclusions.isOwn(stream.name()) && !sources.isEmpty() ? children() : List.<Stored>of()) {
+            Attachment child = one.attachment();
+            if (child.stream() == stream.no()
+                    && one.state() == State.DETACHED
+                    && child.target().isEmpty()
+                    && !child.kind().equals(Kind.QUEUE.name())) {
+                put(one, AttachmentCopies.moved(child, sources.get(0)));
+            }
+        }
     }
 
     void remove(Stream stream) {

@@ -55,6 +55,10 @@ final class LogTable {
                     : new LogRow(event.version() - Repartitioning.MOVED, committedAt, event, tenantSequence, replayed);
         }
 
+        LogRow unplaced() {
+            return new LogRow(ParkedRecord.OF_HISTORY + event.version(), committedAt, event, tenantSequence, replayed);
+        }
+
         LogRow asNew() {
             return new LogRow(position, committedAt, event, tenantSequence);
         }
@@ -75,6 +79,17 @@ final class LogTable {
         LogRow logRow = new LogRow(head(at), committedAt, event, number);
         undoLog.put(rows, logRow.position(), logRow);
         return logRow;
+    }
+
+    /** Copies a partition's records from a position on, and at least its last one, to the same positions of another stream. */
+    void copy(StreamPartition at, long position, int stream) {
+        NavigableMap<Long, LogRow> target = partition(new StreamPartition(stream, at.partition()));
+        from(at, Math.min(position, head(at) - 1)).forEach(row -> undoLog.put(target, row.position(), row));
+    }
+
+    /** Lets a stream continue the tenant sequences of another. */
+    void continueSequences(int former, int stream) {
+        tenants.copyLast(former, stream);
     }
 
     /** Returns the position after the last record. */

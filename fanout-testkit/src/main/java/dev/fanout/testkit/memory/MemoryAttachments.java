@@ -366,6 +366,7 @@ final class MemoryAttachments implements Attachments, FilterHistories {
         if (awaited > 0) {
             return new Deletion.Awaited(Math.min(awaited, 1000));
         }
+        database.layout.keepDetachedHandlers(stream);
         database.inclusions.remove(stream.no());
         if (!dependents.isEmpty()) {
             dependents.forEach(child -> detach(child.child()));

@@ -51,8 +51,8 @@ public final class MemoryDatabase {
     final RebuildRequestTable rebuildRequests = new RebuildRequestTable(undoLog);
     final OutboxTable outbox;
     final LogTable log = new LogTable(undoLog);
-    final LayoutTable layout = new LayoutTable(undoLog);
     final InclusionTable inclusions = new InclusionTable(undoLog);
+    final LayoutTable layout = new LayoutTable(undoLog, inclusions);
     final GainTable gains = new GainTable(this, undoLog);
     final CursorTable cursors = new CursorTable(undoLog);
     final LeaseTable leases = new LeaseTable(undoLog);

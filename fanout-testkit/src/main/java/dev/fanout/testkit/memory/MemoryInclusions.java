@@ -2,11 +2,13 @@
 package dev.fanout.testkit.memory;
 
 import dev.fanout.StreamSpec;
+import dev.fanout.internal.store.Attachments;
 import dev.fanout.internal.store.History.Order;
 import dev.fanout.internal.store.InclusionRules;
 import dev.fanout.internal.store.Inclusions;
 import dev.fanout.internal.store.Layout;
 import dev.fanout.internal.store.Layout.Attachment;
+import dev.fanout.internal.store.Lease;
 import dev.fanout.internal.store.StreamPartition;
 import dev.fanout.testkit.memory.InclusionTable.Row;
 import java.util.ArrayList;
@@ -27,7 +29,52 @@ record MemoryInclusions(MemoryDatabase database, NodeConnection nodeConnection, 
     }
 
     static InclusionRules rules(MemoryDatabase database) {
-        return new InclusionRules(database.layout.layout(), database.inclusions.sources());
+        return new InclusionRules(database.layout.layout());
+    }
+
+    /** Moves a child in the caller's transaction. MUST precede {@link #include}, so that the former stream is the first source. */
+    void move(InclusionRules.Move move) {
+        Layout.Stream former = move.former();
+        List<Integer> included = database.inclusions.of(former.no()).included();
+        List<Integer> sources = included.isEmpty() || !former.entityTypes().isEmpty() ? List.of(former.no()) : included;
+        int own = database.layout.move(move.child(), former, move.own()).no();
+        for (Attachments.Stored stored : database.layout.generations(move.child())) {
+            Attachment child = stored.attachment();
+            Map<Integer, Long> divergence = database.inclusions.divergence(child);
+            for (int partition = 0; partition < former.partitions(); partition++) {
+                StreamPartition at = new StreamPartition(former.no(), partition);
+                database.log.copy(at, database.cursors.cursor(child, partition).position(), own);
+                divergence.putIfAbsent(partition, database.log.head(at));
+            }
+            database.inclusions.setDivergence(child, divergence);
+        }
+        database.log.continueSequences(former.no(), own);
+        database.inclusions.put(own, new Row(sources, sources, database.entities.lastSeq()));
+        fenceRelay(former.lane());
+    }
+
+    private void fenceRelay(int lane) {
+        database.leases.free("lane/" + lane);
+        database.wakes.changed();
+    }
+
+    @Override
+    public void rewindMoved(Lease lease, Attachment child, int partition) {
+        nodeConnection.write(() -> {
+            database.leases.fence(lease);
+            Map<Integer, Long> divergence = database.inclusions.divergence(child);
+            Long from = divergence.remove(partition);
+            if (from != null) {
+                database.inclusions.setDivergence(child, divergence);
+                long position = database.cursors.cursor(child, partition).position();
+                long target = Math.max(from, database.log.first(new StreamPartition(child.stream(), partition)));
+                if (target < position) {
+                    long unplaced = database.parked.unplace(child, partition, target, position);
+                    database.cursors.rewind(new CursorTable.CursorKey(child.no(), partition), target, unplaced);
+                }
+            }
+            return true;
+        });
     }
 
     /** Stores the declared sources in the caller's transaction, and puts them into effect unless they have to wait. */
@@ -70,9 +117,8 @@ record MemoryInclusions(MemoryDatabase database, NodeConnection nodeConnection, 
                 .filter(child -> row.boundary() < database.entities.lastSeq())
                 .forEach(database.layout::markLoss);
         database.gains.beforeChange(stream, true);
-        database.leases.free("lane/" + layout.stream(stream).orElseThrow().lane());
+        fenceRelay(layout.stream(stream).orElseThrow().lane());
         database.inclusions.put(stream, new Row(row.sources(), row.sources(), database.entities.lastSeq()));
-        database.wakes.changed();
         return true;
     }
 
@@ -98,6 +144,7 @@ record MemoryInclusions(MemoryDatabase database, NodeConnection nodeConnection, 
         Row row = database.inclusions.of(path.get(0).stream());
         for (Attachment child : row.sources().isEmpty() ? List.<Attachment>of() : path) {
             if (row.isPending()
+                    || isInFormerLog(database, child)
                     || database.outbox
                             .events(child.stream(), InclusionTable.NONE)
                             .anyMatch(event -> event.seq() <= row.boundary())
@@ -107,6 +154,13 @@ record MemoryInclusions(MemoryDatabase database, NodeConnection nodeConnection, 
                 throw InclusionRules.notYet(backfilled.declared());
             }
         }
+    }
+
+    private static boolean isInFormerLog(MemoryDatabase database, Attachment child) {
+        Attachment serving =
+                database.layout.child(child.declared()).orElseThrow().attachment();
+        return database.inclusions.divergence(serving).entrySet().stream()
+                .anyMatch(at -> database.cursors.cursor(child, at.getKey()).position() > at.getValue());
     }
 
     /** Returns the positions ahead of a cursor whose events precede the boundary. */

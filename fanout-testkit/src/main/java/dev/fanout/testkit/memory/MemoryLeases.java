@@ -110,7 +110,8 @@ final class MemoryLeases implements Leases, CrashNotes {
 
     private Layout layout() {
         Layout known = database.layout.layout();
-        return new Layout(known.streams(), known.attachments(), database.rebuilds.running(), known.barriers());
+        return new Layout(
+                known.streams(), known.attachments(), database.rebuilds.running(), known.barriers(), known.sources());
     }
 
     @Override

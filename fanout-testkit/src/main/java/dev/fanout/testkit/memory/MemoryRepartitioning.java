@@ -34,7 +34,12 @@ final class MemoryRepartitioning implements Repartitioning {
                 return false;
             }
             Layout layout = database.layout.layout();
-            new Layout(layout.streams(), layout.attachments(), database.rebuilds.running(), layout.barriers())
+            new Layout(
+                            layout.streams(),
+                            layout.attachments(),
+                            database.rebuilds.running(),
+                            layout.barriers(),
+                            layout.sources())
                     .checkMayRepartition(stream, partitions);
             InclusionRules.checkMayRepartition(layout, stream);
             database.layout.addSet(stream, partitions);

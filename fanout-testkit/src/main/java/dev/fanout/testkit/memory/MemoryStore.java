@@ -6,6 +6,7 @@ import dev.fanout.Store;
 import dev.fanout.StreamSpec.Partitioner;
 import dev.fanout.Work;
 import dev.fanout.internal.store.Declaration;
+import dev.fanout.internal.store.InclusionRules;
 import dev.fanout.internal.store.Layout;
 import dev.fanout.internal.store.Lifecycle;
 import dev.fanout.internal.store.Lifecycle.AddedRoute;
@@ -166,6 +167,7 @@ public final class MemoryStore extends Store<MemoryTransaction> {
         public Layout open(Declaration declaration) {
             Layout layout = nodeConnection.write(() -> {
                 Layout before = database.layout.layout();
+                InclusionRules.moves(before, declaration).forEach(inclusions::move);
                 declaration.children().forEach(attachments::renameIfDue);
                 database.gains.beforeOpening(declaration);
                 for (Layout.Attachment attachment : database.layout.open(declaration)) {

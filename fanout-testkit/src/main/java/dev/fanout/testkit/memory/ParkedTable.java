@@ -165,6 +165,21 @@ final class ParkedTable {
         }
     }
 
+    /** Takes the log position from the events that are parked in a range of a partition, and returns their number. */
+    long unplace(Layout.Attachment attachment, int partition, long from, long to) {
+        long unplaced = 0;
+        for (ParkedRow row : rows(attachment).toList()) {
+            NavigableMap<Long, LogTable.LogRow> waiting = events(row.parkedKey());
+            for (LogTable.LogRow event : List.copyOf(waiting.values())) {
+                if (row.partition() == partition && event.position() >= from && event.position() < to) {
+                    undoLog.put(waiting, event.event().version(), event.unplaced());
+                    unplaced++;
+                }
+            }
+        }
+        return unplaced;
+    }
+
     /** Reassigns the entities of a partition that are not busy, and leaves their events to {@link #move}. */
     void handOver(Layout.Attachment attachment, int partition, Set<Long> busy, LongToIntFunction partitionOf) {
         for (ParkedRow row : rows(attachment).toList()) {

@@ -33,6 +33,18 @@ final class TenantTable {
         return number;
     }
 
+    /** Copies each tenant's last event to another stream. */
+    void copyLast(int former, int stream) {
+        new HashMap<>(tenants).forEach((key, rows) -> {
+            if (key.stream() == former && !rows.isEmpty()) {
+                undoLog.put(
+                        rows(new TenantKey(stream, key.tenant())),
+                        rows.lastKey(),
+                        rows.lastEntry().getValue());
+            }
+        });
+    }
+
     /** Returns a tenant's events after a sequence number. */
     Collection<LogTable.LogRow> after(int stream, String tenant, long number) {
         return rows(new TenantKey(stream, tenant)).tailMap(number, false).values();

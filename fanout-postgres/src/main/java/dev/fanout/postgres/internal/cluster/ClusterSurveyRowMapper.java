@@ -43,6 +43,7 @@ final class ClusterSurveyRowMapper {
     private final List<Layout.Rebuilding> rebuilds = new ArrayList<>();
     private final Map<Integer, List<Integer>> sealedSets = new HashMap<>();
     private final Map<Integer, Integer> barriers = new HashMap<>();
+    private final Map<Integer, List<Integer>> sources = new HashMap<>();
     private final Set<Asked> asked = new HashSet<>();
     private final Set<String> requestedRebuilds = new HashSet<>();
     /** An emptied schema has no row. */
@@ -66,7 +67,8 @@ final class ClusterSurveyRowMapper {
             case "asked" -> asked.add(new Asked(row.getInt("no"), row.getInt("partition")));
             case "generation" -> generations.put(row.getInt("no"), row.getInt("partition"));
             case "change" -> addChange(row);
-            case "sealed" -> sealedSets.put(row.getInt("no"), sizes(row));
+            case "sealed" -> sealedSets.put(row.getInt("no"), numbers(row));
+            case "sources" -> sources.put(row.getInt("no"), numbers(row));
             case "barrier" -> barriers.put(row.getInt("no"), row.getInt("partition"));
             case "requested" -> requestedRebuilds.add(row.getString("name"));
             case "rates" -> rateLimitStamp = row.getLong("value");
@@ -109,7 +111,7 @@ final class ClusterSurveyRowMapper {
                 leases,
                 ended,
                 heads,
-                new Layout(withSets(), withGenerations(), rebuilds, barriers),
+                new Layout(withSets(), withGenerations(), rebuilds, barriers, sources),
                 asked,
                 incarnation,
                 requestedRebuilds);
@@ -138,7 +140,7 @@ final class ClusterSurveyRowMapper {
                 .toList();
     }
 
-    private static List<Integer> sizes(ResultSet row) throws SQLException {
+    private static List<Integer> numbers(ResultSet row) throws SQLException {
         return Arrays.stream((String[]) row.getArray("children").getArray())
                 .map(Integer::valueOf)
                 .toList();

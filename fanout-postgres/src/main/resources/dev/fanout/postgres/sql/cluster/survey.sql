@@ -2,7 +2,8 @@
 --   attached children, the incarnation, the partitions with requeue or discard requests, and the running rebuilds, so
 --   that a partition's owner knows at once whether to backfill it.
 -- Also reads the children with a pending rebuild request, and the stamp of the rate limits.
--- Repartitioned streams add the sizes of their sealed partition sets, and the barriers of their attachments.
+-- Repartitioned streams add the sizes of their sealed partition sets, and the barriers of their attachments. Including streams add
+-- their sources.
 -- The row kinds share columns regardless of their names: a node has its lease length in `target`, in milliseconds, and
 -- a lease has in `flag` whether another process ended its ownership. A change is a former name, with the current one in
 -- `epoch`, or a child whose kind has changed, with `flag` set.
@@ -47,6 +48,10 @@ union all
 select 'sealed', s.no, null, null, s.sealed_sets::text[], 0, null, null, false
   from ${schema}.stream s
  where s.sealed_sets <> '{}'
+union all
+select 'sources', s.no, null, null, s.sources::text[], 0, null, null, false
+  from ${schema}.stream s
+ where s.sources <> '{}'
 union all
 select 'barrier', a.no, null, null, null, a.reading_set, null, null, false
   from ${schema}.stream s

@@ -348,6 +348,15 @@ public abstract class StoreContract<T> {
         }
     }
 
+    /** Children that move to a stream of their own. */
+    @Nested
+    class MovedChildren extends MoveContract<T> {
+        @Override
+        Harness<T> newHarness() throws Exception {
+            return harness();
+        }
+    }
+
     /** Streams that include others. */
     @Nested
     class IncludingStreams extends InclusionContract<T> {
