@@ -162,6 +162,7 @@ public final class Simulation {
         AttemptLimitPhase.runIfSelected(options.seed(), context);
         JoinPhase.runIfSelected(options, context);
         InclusionPhase.runIfSelected(options, context);
+        MovePhase.runIfSelected(options, context);
         WideningPhase.runIfSelected(options, context);
         ReplayPhase.runIfSelected(options, context);
         SlowHandlerPhase.runIfSelected(options.seed(), context, context.trace());
