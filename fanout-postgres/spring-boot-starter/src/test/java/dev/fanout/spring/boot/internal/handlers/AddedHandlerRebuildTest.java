@@ -22,7 +22,7 @@ import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Tests the rebuild of a new handler whose two entity types had separate streams. */
+/** Tests the rebuild of a new handler whose two entity types had separate streams, and that reads a declared stream for both. */
 @FanoutTest
 @Tag("long")
 class AddedHandlerRebuildTest {
@@ -31,7 +31,6 @@ class AddedHandlerRebuildTest {
     record ImportedOrder(String id) {}
 
     static class Report extends Services.Audit {
-        // Without a declared start, the handler would read a stream that includes both.
         @FanoutHandler(value = "audit", fromBeginning = true)
         void onImport(ImportedOrder event) {
             received.add(new Order(event.id()));
@@ -51,7 +50,10 @@ class AddedHandlerRebuildTest {
             old.publish(List.of(new Customer("c"), new Order("o")));
             eventually().until(() -> old.fanout().status().isDrained());
             services.stop(old);
-            Service shop = services.start("shop", List.of(Greet.class, Confirm.class, Report.class));
+            Service shop = services.start(
+                    "shop",
+                    List.of(Greet.class, Confirm.class, Report.class),
+                    "fanout.streams.customer.entities=customer,order");
 
             assertThat(rebuild(shop).cause().orElse("")).contains("[order.changed]");
             eventually()

@@ -60,7 +60,7 @@ class ChangedHistoryTest {
     }
 
     static class Totals {
-        @FanoutHandler(value = "totals", fromHistory = true)
+        @FanoutHandler(value = "totals", fromHistory = true, concurrency = "1")
         void on(Placed order) {
             ROWS.add(order.id());
         }
@@ -142,7 +142,7 @@ class ChangedHistoryTest {
                     .hasMessageContaining("stream 'order' has a history window of 30d");
         });
 
-        shop.withPropertyValues("fanout.streams.customer-order-history.history=all")
+        shop.withPropertyValues("fanout.streams.revenue-handler-history.history=all")
                 .run(context -> {
                     assertThat(Applications.rebuild(context, "revenue").cause()).isEmpty();
                     assertRows(context, "c1", "o1");
@@ -151,27 +151,26 @@ class ChangedHistoryTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void a_handler_that_gains_an_entity_type_gets_its_rows_under_a_new_name(boolean isIncluded) {
+    void a_handler_that_gains_an_entity_type_gets_its_rows_with_one_rebuild(boolean isIncluded) {
         ApplicationContextRunner shop = isIncluded ? application(Ranking.class) : application();
         application(Totals.class).run(context -> publish(context, new Registered("c1"), new Placed("o1")));
         shop.withUserConfiguration(Totals.class).run(context -> assertRows(context, "o1"));
 
-        shop.withUserConfiguration(Totals.class, CustomerTotals.class).run(context -> {
-            assertThat(awaitProblem(context, "rebuild_incomplete", "totals").remedy())
-                    .contains("a new @FanoutHandler that names no stream", "a new name, fromHistory and an empty store")
-                    .contains("`fanout resolve rebuild_incomplete totals`")
-                    .doesNotContain("fanout.streams.order.including");
-            publish(context, new Registered("c2"));
-        });
+        shop.withUserConfiguration(Totals.class, CustomerTotals.class, Reset.class)
+                .run(context -> {
+                    assertThat(awaitProblem(context, "rebuild_incomplete", "totals")
+                                    .remedy())
+                            .contains("fanout rebuild totals")
+                            .doesNotContain("including");
+                    publish(context, new Registered("c2"));
 
-        ROWS.clear();
-        shop.withUserConfiguration(Revenue.class).run(context -> {
-            Fanout<?> fanout = Applications.engine(context);
-            fanout.children().detach("totals");
-            fanout.resolve("rebuild_incomplete", "totals");
-            assertRows(context, "c1", "o1", "c2");
-            assertThat(fanout.status().problems()).isEmpty();
-        });
+                    assertThat(Applications.rebuild(context, "totals").cause()).isEmpty();
+
+                    assertRows(context, "c1", "o1", "c2");
+                    Fanout<?> fanout = Applications.engine(context);
+                    await().atMost(Applications.TIMEOUT)
+                            .until(() -> fanout.status().problems().isEmpty());
+                });
     }
 
     private static Problem awaitProblem(ApplicationContext context, String kind, String subject) {

@@ -85,9 +85,9 @@ class DeclaredHandlerTest {
 
     @Test
     void events_of_a_publisher_with_fixed_routes_are_reported_until_they_are_resolved() throws Exception {
-        Service fixed =
-                services.start("old", List.of(), "fanout.streams.order.entities=order", "fanout.append-only=true");
         Service next = services.start("shop", List.of(Audit.class));
+        Service fixed =
+                services.start("old", List.of(), "fanout.streams.orders.entities=order", "fanout.append-only=true");
 
         Applications.append(fixed.context(), Append.to("order", "1").event("order.changed", new Order("1")));
         services.stop(fixed);

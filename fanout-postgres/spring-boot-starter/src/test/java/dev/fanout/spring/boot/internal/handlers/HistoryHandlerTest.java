@@ -138,7 +138,7 @@ class HistoryHandlerTest {
             assertReceived(context, "o1");
             assertThat(Applications.engine(context).inspect().topology().streams())
                     .extracting(Inspector.Stream::name)
-                    .doesNotContain("order-history");
+                    .doesNotContain("totals-handler-history");
             assertThat(Applications.rebuild(context, "totals").cause()).isEmpty();
         });
     }

@@ -223,7 +223,7 @@ class KeptHistoryTest {
             assertRows(context, "c1", "o1", "o2");
         });
 
-        assertThat(policies()).containsExactlyInAnyOrder("customer", "order 2d", "customer-order-history");
+        assertThat(policies()).containsExactlyInAnyOrder("customer", "order 2d", "totals-handler-history");
         ageByEightDays();
         shop.run(context -> awaitRows("fanout.event", 2));
     }

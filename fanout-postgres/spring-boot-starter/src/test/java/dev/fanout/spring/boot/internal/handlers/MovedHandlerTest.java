@@ -1,0 +1,286 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.spring.boot.internal.handlers;
+
+import static dev.fanout.spring.boot.internal.handlers.Services.eventually;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.fanout.Event;
+import dev.fanout.Inspector;
+import dev.fanout.Outcome;
+import dev.fanout.Projection;
+import dev.fanout.spring.boot.FanoutHandler;
+import dev.fanout.spring.boot.FanoutProjection;
+import dev.fanout.spring.boot.OnReset;
+import dev.fanout.spring.boot.internal.handlers.Services.Confirm;
+import dev.fanout.spring.boot.internal.handlers.Services.Customer;
+import dev.fanout.spring.boot.internal.handlers.Services.Greet;
+import dev.fanout.spring.boot.internal.handlers.Services.Invoice;
+import dev.fanout.spring.boot.internal.handlers.Services.Order;
+import dev.fanout.spring.boot.internal.handlers.Services.Service;
+import dev.fanout.testkit.Drained;
+import dev.fanout.testkit.FanoutTest;
+import dev.fanout.testkit.TestDatabase;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Lets handlers gain entity types while other readers and replicas of the earlier release run. */
+@FanoutTest
+class MovedHandlerTest {
+    private static final List<String> HANDLED = new CopyOnWriteArrayList<>();
+    private static final List<String> FORWARDED = new CopyOnWriteArrayList<>();
+    private static final String OWN = "report-handler-history";
+
+    static class OfOrders {
+        @FanoutHandler(value = "report", concurrency = "1")
+        void on(Order order) {
+            HANDLED.add(order.id());
+        }
+    }
+
+    static class OfCustomers {
+        @FanoutHandler(value = "report", concurrency = "1")
+        void on(Customer customer) {
+            HANDLED.add(customer.id());
+        }
+    }
+
+    static class OfInvoices {
+        @FanoutHandler(value = "report", concurrency = "1")
+        void on(Invoice invoice) {
+            HANDLED.add(invoice.id());
+        }
+    }
+
+    static class Reset {
+        @OnReset("report")
+        void reset() {
+            HANDLED.clear();
+        }
+    }
+
+    static class Forwarder implements Projection {
+        @Override
+        public Outcome apply(Event event) {
+            FORWARDED.add(event.entity().id());
+            return Outcome.applied();
+        }
+    }
+
+    @FanoutProjection(name = "webhook", stream = "customer")
+    static class Webhook extends Forwarder {}
+
+    @FanoutProjection(name = "export", stream = OWN)
+    static class Export extends Forwarder {}
+
+    private final Services services;
+
+    MovedHandlerTest(TestDatabase database) {
+        HANDLED.clear();
+        FORWARDED.clear();
+        services = new Services(database);
+    }
+
+    @AfterEach
+    void close() {
+        services.close();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    @Tag("core")
+    void a_new_handler_or_method_changes_nothing_for_another_reader(boolean hasRun) {
+        services.stop(
+                hasRun ? start(Greet.class, Webhook.class, OfCustomers.class) : start(Greet.class, Webhook.class));
+
+        Service shop = start(Greet.class, Webhook.class, OfCustomers.class, OfOrders.class);
+        publish(shop, new Customer("c1"), new Order("o1"), new Customer("c2"));
+
+        assertThat(FORWARDED).containsExactly("c1", "c2");
+        assertThat(HANDLED).containsExactly("c1", "o1", "c2");
+        assertThat(streamOfHandler(shop)).isEqualTo(OWN);
+    }
+
+    @Test
+    @Tag("core")
+    void one_rebuild_gives_a_read_model_the_earlier_events_of_a_gained_type_in_append_order() {
+        Service old = start(Greet.class, OfOrders.class, Reset.class);
+        publish(old, new Customer("c1"), new Order("o1"), new Customer("c2"));
+        services.stop(old);
+        Service shop = start(Greet.class, OfOrders.class, OfCustomers.class, Reset.class);
+        publish(shop, new Order("o2"), new Customer("c3"));
+        assertThat(HANDLED).containsExactly("o1", "o2", "c3");
+
+        assertThat(Applications.rebuild(shop.context(), "report").cause()).isEmpty();
+
+        publish(shop);
+        assertThat(HANDLED).containsExactly("c1", "o1", "c2", "o2", "c3");
+        eventually().untilAsserted(() -> assertThat(shop.problems()).isEmpty());
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"fanout.streams.order.partitions=1", "fanout.streams.order.partitions=3"})
+    @Tag("long")
+    void a_rolling_deploy_and_its_rollback_miss_and_repeat_nothing(String property) throws Exception {
+        Service old = services.start("shop", List.of(Greet.class, OfOrders.class), property);
+        List<String> orders = new CopyOnWriteArrayList<>();
+        AtomicBoolean stop = new AtomicBoolean();
+        CompletableFuture<Void> traffic = CompletableFuture.runAsync(() -> {
+            for (int n = 0; !stop.get(); n++) {
+                int sent = n;
+                old.publish(List.of(new Customer("c" + n), new Order("o" + n)));
+                orders.add("o" + n);
+                eventually()
+                        .pollInterval(Duration.ofMillis(5))
+                        .until(() -> stop.get() || HANDLED.contains("o" + Math.max(0, sent - 20)));
+            }
+        });
+        try {
+            awaitMore();
+            Service next = services.start("shop", List.of(Greet.class, OfOrders.class, OfCustomers.class), property);
+            eventually().until(() -> HANDLED.stream().anyMatch(id -> id.startsWith("c")));
+            services.stop(next);
+            awaitMore();
+            services.start("shop", List.of(Greet.class, OfOrders.class), property);
+            awaitMore();
+        } finally {
+            stop.set(true);
+        }
+        traffic.get();
+
+        eventually().until(() -> HANDLED.containsAll(orders));
+        assertThat(HANDLED).doesNotHaveDuplicates();
+        assertThat(old.problems()).noneMatch(problem -> problem.kind().equals("handler_detached"));
+    }
+
+    @Test
+    @Tag("long")
+    void a_paused_handler_keeps_a_large_backlog() {
+        Service old = start(OfOrders.class);
+        old.fanout().children().pause("report");
+        services.stop(old);
+        Service paused = start(OfOrders.class, Confirm.class);
+        List<Order> backlog =
+                IntStream.range(0, 3_000).mapToObj(n -> new Order("o" + n)).toList();
+        paused.publish(backlog);
+        eventually().until(() -> paused.received(Confirm.class).size() == backlog.size());
+        services.stop(paused);
+
+        Service shop = start(OfOrders.class, Confirm.class, OfCustomers.class);
+        shop.fanout().children().resume("report");
+        publish(shop);
+
+        assertThat(HANDLED).isEqualTo(backlog.stream().map(Order::id).toList());
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    @Tag("long")
+    void a_further_type_adds_a_source_unless_the_stream_has_another_reader(boolean isShared) {
+        services.stop(start(OfOrders.class, OfCustomers.class));
+        Class<?> other = isShared ? Export.class : Greet.class;
+        services.stop(start(OfOrders.class, OfCustomers.class, other));
+
+        Service shop = services.start(
+                "shop",
+                List.of(OfOrders.class, OfCustomers.class, other, OfInvoices.class),
+                "fanout.streams." + OWN + ".including=customer,order");
+        publish(shop, new Order("o1"), new Invoice("i1"), new Customer("c1"));
+
+        assertThat(HANDLED).containsExactly("o1", "i1", "c1");
+        assertThat(FORWARDED).isEqualTo(isShared ? List.of("o1", "c1") : List.of());
+        assertThat(streamOfHandler(shop).equals(OWN)).isEqualTo(!isShared);
+    }
+
+    @Test
+    @Tag("long")
+    void a_handler_stays_on_a_stream_that_is_already_wide() {
+        List<Class<?>> beans = List.of(OfOrders.class, OfCustomers.class, Reset.class);
+        services.stop(services.start("shop", beans, "fanout.streams.customer.entities=customer,order"));
+
+        Service shop = services.start("shop", beans);
+        publish(shop, new Order("o1"), new Customer("c1"));
+
+        assertThat(HANDLED).containsExactly("o1", "c1");
+        assertThat(streamOfHandler(shop)).isEqualTo("customer");
+    }
+
+    @Test
+    @Tag("long")
+    void a_service_that_declares_its_own_stream_still_publishes_to_an_included_default_stream() {
+        Service shop = start(OfOrders.class, OfCustomers.class);
+        Service other = services.start("billing", List.of(Confirm.class), "fanout.streams.orders.entities=order");
+
+        other.publish(List.of(new Order("o1")));
+
+        publish(shop);
+        assertThat(HANDLED).containsExactly("o1");
+    }
+
+    @Test
+    @Tag("long")
+    void streams_of_different_lanes_are_refused_with_a_remedy_that_works() {
+        services.stop(services.start("shop", List.of(Greet.class, OfOrders.class), "fanout.streams.order.lane=1"));
+        List<Class<?>> beans = List.of(Greet.class, OfOrders.class, OfCustomers.class);
+        String remedy = "fanout.streams.order.entities=customer,order";
+
+        assertThatThrownBy(() -> services.start("shop", beans)).hasStackTraceContaining(remedy);
+
+        publish(services.start("shop", beans, "fanout.streams.order.lane=1", remedy), new Customer("c1"));
+        assertThat(HANDLED).containsExactly("c1");
+    }
+
+    @Test
+    @Tag("long")
+    void detaching_deletes_the_own_stream_once_no_process_declares_the_handler() {
+        Service old = start(OfOrders.class, OfCustomers.class);
+        publish(old, new Order("o1"));
+        Service shop = start(Greet.class);
+
+        shop.fanout().children().detach("report");
+        assertThat(shop.fanout().inspect().topology().streams())
+                .extracting(Inspector.Stream::name)
+                .contains(OWN);
+        services.stop(old);
+        shop.fanout().children().detach("report");
+
+        assertThat(shop.fanout().inspect().topology().streams())
+                .extracting(Inspector.Stream::name)
+                .doesNotContain(OWN);
+        Service rolledBack = start(OfOrders.class, OfCustomers.class);
+        assertThat(rolledBack.fanout().children().attach("report")).isTrue();
+        publish(rolledBack, new Customer("c1"));
+        assertThat(HANDLED).containsExactly("o1", "c1");
+    }
+
+    private Service start(Class<?>... beans) {
+        return services.start("shop", List.of(beans));
+    }
+
+    private static void awaitMore() {
+        int before = HANDLED.size();
+        eventually().until(() -> HANDLED.size() > before + 60);
+    }
+
+    private static void publish(Service service, Object... events) {
+        List.of(events).forEach(event -> service.publish(List.of(event)));
+        Drained.await(service.fanout(), Applications.TIMEOUT);
+    }
+
+    private static String streamOfHandler(Service service) {
+        return service.fanout().children().list().stream()
+                .filter(child -> child.name().equals("report"))
+                .findFirst()
+                .orElseThrow()
+                .stream();
+    }
+}
