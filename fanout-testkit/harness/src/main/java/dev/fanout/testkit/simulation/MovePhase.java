@@ -6,6 +6,7 @@ import dev.fanout.Event;
 import dev.fanout.Fanout;
 import dev.fanout.FanoutBuilder;
 import dev.fanout.Outcome;
+import dev.fanout.Settings;
 import dev.fanout.internal.bridge.EngineAccess;
 import dev.fanout.internal.bridge.HandlerDeclarations;
 import dev.fanout.internal.bridge.HandlerDeclarations.Handler;
@@ -68,7 +69,12 @@ final class MovePhase {
 
     private void run() {
         try (scheduler) {
-            startNode();
+            // A former owner reads on only if it learns of a later publication before it learns of the move.
+            database.notifications(() -> List.of(Duration.ofMillis(random.nextBoolean() ? 0 : random.nextInt(4_000))));
+            for (int i = 1 + random.nextInt(5); i > 0; i--) {
+                startNode();
+            }
+            pass(10 * SECOND);
             Fanout<MemoryTransaction> api = engine(database.connect(world));
             int moveAt = 5 + random.nextInt(EVENTS - 15);
             for (int n = 0; n < EVENTS; n++) {
@@ -77,7 +83,11 @@ final class MovePhase {
                     move();
                 }
                 disturb(api);
-                pass(random.nextInt(5) == 0 ? random.nextLong(2 * SECOND) : random.nextInt(100) * SECOND / 1_000);
+                boolean isBurst = n >= moveAt && n < moveAt + 10;
+                pass(
+                        !isBurst && random.nextInt(5) == 0
+                                ? random.nextLong(2 * SECOND)
+                                : random.nextInt(300) * SECOND / 1_000);
             }
             api.children().resume("mail");
             startNode();
@@ -140,6 +150,8 @@ final class MovePhase {
 
     private Fanout<MemoryTransaction> engine(MemoryStore store) {
         FanoutBuilder<MemoryTransaction> builder = Fanout.builder(store).codec(new IntegerCodec());
+        Duration surveys = Duration.ofMillis(random.nextBoolean() ? 100 : 3_000);
+        builder.settings(Settings.defaults().reconcileInterval(surveys));
         builder.stream("orders", stream -> stream.entities("order").partitions(partitions));
         builder.stream("customers", stream -> stream.entities("customer"));
         if (moved) {

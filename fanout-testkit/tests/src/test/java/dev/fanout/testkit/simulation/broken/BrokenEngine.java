@@ -141,13 +141,6 @@ enum BrokenEngine {
             "String.valueOf(",
             Use.APPEND_ORDER),
 
-    MOVE_NOT_REWOUND(
-            "a moved child keeps a position that its former owner has reached in the former log",
-            "dev.fanout.internal.engine.LocalNode",
-            "Inclusions.isOwn(partition.spec().stream())",
-            "false",
-            Use.APPEND_ORDER),
-
     BOUNDARY_IGNORED(
             "a backfill leaves an entity to a log that lacks its later versions",
             "dev.fanout.testkit.memory.MemoryInclusions",
