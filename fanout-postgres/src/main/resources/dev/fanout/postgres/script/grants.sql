@@ -107,7 +107,7 @@ grant select, insert, update, delete on ${schema}.rate_limit, ${schema}.rate_sch
 
 -- Timers. A reader sees their keys, entities and due times.
 grant select on ${schema}.timers to ${roles}_reader;
-grant select, insert, update, delete on ${schema}.timer, ${schema}.ignored_append to ${roles}_appender, ${roles}_runner;
+grant select, insert, update, delete on ${schema}.timer, ${schema}.timer_caller, ${schema}.ignored_append to ${roles}_appender, ${roles}_runner;
 
 -- A runner terminates the backend of a dead runner that blocks it. This is allowed within one login role. If runners log in as
 -- different roles, also run:
