@@ -2,6 +2,7 @@
 package dev.fanout.testkit;
 
 import dev.fanout.EntityRef;
+import dev.fanout.internal.store.Layout;
 import dev.fanout.internal.store.Storage;
 import dev.fanout.internal.store.Timers;
 import dev.fanout.testkit.memory.MemoryStore;
@@ -62,6 +63,9 @@ final class RecordingTimers<T> implements Timers<T> {
     public long erase(String tenant, @Nullable EntityRef entity) {
         return timers.erase(tenant, entity);
     }
+
+    @Override
+    public void recordCaller(T tx, Layout.Attachment attachment) {}
 
     @Override
     public void reportSkipped(T tx, String child) {}

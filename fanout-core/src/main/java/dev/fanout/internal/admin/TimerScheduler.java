@@ -31,8 +31,7 @@ public final class TimerScheduler<T> {
     public void schedule(T tx, String name, Instant dueAt, Append append, Supplier<AppendPlan> planner) {
         Timers.Key key = new Timers.Key(append.entity().tenant(), name);
         Timers.check(dueAt, append);
-        if (HandlerCall.isReplay()) {
-            reportSkipped(tx);
+        if (isIgnored(tx)) {
             return;
         }
         EntityAppend encoded = TimerRouter.withRoutes(planner.get().appends().get(0), List.of());
@@ -55,15 +54,20 @@ public final class TimerScheduler<T> {
     /** Deletes a timer, and returns whether it existed. */
     public boolean cancel(T tx, String tenant, String name) {
         Timers.Key key = new Timers.Key(tenant, name);
-        if (HandlerCall.isReplay()) {
-            reportSkipped(tx);
-            return false;
-        }
-        return timers().cancel(tx, key);
+        return !isIgnored(tx) && timers().cancel(tx, key);
     }
 
-    private void reportSkipped(T tx) {
+    /**
+     * Records the calling handler, and returns whether it is handling a replay. A replayed call is recorded too, because the
+     * first deliveries may all have been rolled back, or have run on a node of release 0.12.
+     */
+    private boolean isIgnored(T tx) {
+        HandlerCall.attachment().ifPresent(attachment -> timers().recordCaller(tx, attachment));
+        if (!HandlerCall.isReplay()) {
+            return false;
+        }
         DeliveryScope.childWithGaps().ifPresent(child -> timers().reportSkipped(tx, child));
+        return true;
     }
 
     private Timers<T> timers() {

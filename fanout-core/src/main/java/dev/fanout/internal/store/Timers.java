@@ -145,6 +145,12 @@ public interface Timers<T> {
      */
     boolean exists(T tx, String name, boolean inDefaultTenant);
 
+    /**
+     * Records in the application's transaction that a child's handler schedules or cancels timers. MUST NOT wait for another
+     * transaction. The record follows a rename, a reattachment and a rebuild.
+     */
+    void recordCaller(T tx, Layout.Attachment attachment);
+
     /** Stores a child's {@code timer_skipped} in the application's transaction, until it is resolved. */
     void reportSkipped(T tx, String child);
 
@@ -175,7 +181,7 @@ public interface Timers<T> {
 
     /**
      * Returns whether a child has parked first deliveries that may schedule or cancel timers, which a replay would not
-     * do. False for a self-gated child, and if no timer was ever scheduled.
+     * do. False for a self-gated child, and for one that was never {@linkplain #recordCaller recorded}.
      */
     boolean hasParkedCalls(String child);
 

@@ -4,6 +4,7 @@ package dev.fanout.testkit.memory;
 import dev.fanout.EntityRef;
 import dev.fanout.internal.problem.TimerProblems;
 import dev.fanout.internal.store.Appends;
+import dev.fanout.internal.store.Layout;
 import dev.fanout.internal.store.Timers;
 import dev.fanout.testkit.memory.EntityTable.EntityRow;
 import dev.fanout.testkit.memory.TimerTable.TimerRow;
@@ -40,7 +41,6 @@ final class MemoryTimers implements Timers<MemoryTransaction> {
         return nodeConnection.read(() -> {
             tx.requireLive();
             database.transactions.lock(tx, timer.key());
-            database.timers.markUsed();
             long version = Optional.ofNullable(tx.entities.rows.get(timer.entity()))
                     .or(() -> database.entities.row(timer.entity()))
                     .map(EntityRow::version)
@@ -75,6 +75,14 @@ final class MemoryTimers implements Timers<MemoryTransaction> {
                     .anyMatch(key -> key.name().equals(name)
                             && key.tenant().equals(EntityRef.DEFAULT_TENANT) == inDefaultTenant
                             && isVisible(tx, key));
+        });
+    }
+
+    @Override
+    public void recordCaller(MemoryTransaction tx, Layout.Attachment attachment) {
+        nodeConnection.read(() -> {
+            tx.requireLive();
+            return tx.problemWrites.add(() -> database.timers.recordCaller(attachment.declared()));
         });
     }
 

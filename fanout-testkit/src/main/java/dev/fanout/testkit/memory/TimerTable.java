@@ -23,7 +23,7 @@ final class TimerTable {
 
     private final Map<Timers.Key, TimerRow> rows = new LinkedHashMap<>();
     private final UndoLog undoLog;
-    private boolean used;
+    private final Map<String, Boolean> callers = new LinkedHashMap<>();
 
     /** A timer with the time of its next attempt, and its entity's version at scheduling. */
     record TimerRow(
@@ -43,14 +43,17 @@ final class TimerTable {
         this.undoLog = undoLog;
     }
 
-    /** Records that a transaction has scheduled a timer. A rollback does not undo this. */
-    void markUsed() {
-        used = true;
+    void recordCaller(String child) {
+        if (!callers.containsKey(child)) {
+            undoLog.put(callers, child, true);
+        }
     }
 
-    /** Returns whether a child's handlers may schedule or cancel timers. */
+    /** Returns whether a child's handler has used timers, also under a former name. */
     boolean mayBeUsedBy(Layout.Attachment child) {
-        return used && !child.kind().equals(ChildSpec.Kind.SELF_GATED.name());
+        return !child.kind().equals(ChildSpec.Kind.SELF_GATED.name())
+                && Stream.concat(Stream.of(child.child()), child.formerNames().stream())
+                        .anyMatch(callers::containsKey);
     }
 
     Optional<TimerRow> find(Timers.Key key) {

@@ -7,6 +7,7 @@ import dev.fanout.Status;
 import dev.fanout.internal.problem.TimerProblems;
 import dev.fanout.internal.store.Appends.NewEvent;
 import dev.fanout.internal.store.Causes;
+import dev.fanout.internal.store.Layout.Attachment;
 import dev.fanout.internal.store.Timers;
 import dev.fanout.postgres.internal.jdbc.HeaderJson;
 import dev.fanout.postgres.internal.jdbc.MultiResults;
@@ -21,6 +22,8 @@ import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -36,6 +39,9 @@ public final class PostgresTimers implements Timers<Connection> {
 
     private final StoreContext storeContext;
     private final PostgresAppends appends;
+
+    /** The attachments whose record as a caller has committed. Their further calls need no statement for it. */
+    private final Set<Attachment> callers = ConcurrentHashMap.newKeySet();
 
     public PostgresTimers(StoreContext storeContext, PostgresAppends appends) {
         this.storeContext = storeContext;
@@ -85,6 +91,21 @@ public final class PostgresTimers implements Timers<Connection> {
             return call.results().all(row -> row.getBoolean(1)).get(0);
         } catch (SQLException e) {
             throw appends.failure(tx, "looking for a timer", e);
+        }
+    }
+
+    @Override
+    public void recordCaller(Connection tx, Attachment attachment) {
+        if (callers.contains(attachment)) {
+            return;
+        }
+        try (NamedStatement call = prepareInApplication(tx, "append/record-timer-caller")) {
+            call.set("child", attachment.declared());
+            if (call.results().all(row -> row.getBoolean(1)).get(0)) {
+                callers.add(attachment);
+            }
+        } catch (SQLException e) {
+            throw appends.failure(tx, "recording that " + attachment.declared() + " uses timers", e);
         }
     }
 

@@ -1,8 +1,8 @@
 -- Reads whether a new generation lacks events that the serving one has applied, or would drop the appends or timer calls of its
--- parked events. Those are possible once this rebuild has ignored an append, or under the conditions of has-parked-timer-calls.sql.
+-- parked events. Those are possible once this rebuild has ignored an append, or the handler has used timers.
 -- Parameters: 1 rebuild
 -- Reads: rebuild, attachment; parked_entity of the new generation, with two probes of gate_pkey each; parked_event and
---   event_discard of both; ignored_append by a range of the primary key
+--   event_discard of both; ignored_append and timer_caller by ranges of their primary keys
 -- Locks: nothing
 -- Returns whether it has missed records, discarded such an event, parked one, or replayed such calls; no row if the switch is forced.
 select n.missed,
@@ -23,8 +23,7 @@ select n.missed,
                                    order by g.version desc limit 1), 0)
                offset 0),
        not r.effects
-       and (a.kind <> 'SELF_GATED' and pg_catalog.pg_relation_size('${schema}.timer') > 0
-            or exists (select from ${schema}.ignored_append i where i.rebuild = r.no))
+       and (${include:uses-timers a} or exists (select from ${schema}.ignored_append i where i.rebuild = r.no))
        and exists (
        select from ${schema}.parked_event p
         where p.attachment = a.no and not p.replayed

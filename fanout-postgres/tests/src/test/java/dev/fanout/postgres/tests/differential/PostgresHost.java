@@ -38,7 +38,7 @@ final class PostgresHost implements Host<Connection> {
             delete from fanout.queue_item; delete from fanout.queue_delivered; delete from fanout.queue_behind; delete from fanout.queue_flight;
             delete from fanout.queue_instance; delete from fanout.queue; delete from fanout.rebuild; delete from fanout.pruned;
             delete from fanout.predecessor; delete from fanout.compacted; delete from fanout.history_scan; delete from fanout.kept_event;
-            delete from fanout.rate_limit; delete from fanout.rate_schedule;
+            delete from fanout.rate_limit; delete from fanout.rate_schedule; delete from fanout.timer_caller;
             delete from fanout.erasure; delete from fanout.erasure_counter; delete from fanout.erased_type;
             delete from fanout.expired_type; delete from fanout.pruned_type; delete from fanout.ignored_append; delete from fanout.queue_receipt; delete from fanout.child_filter;
             delete from fanout.event; delete from fanout.entity; delete from fanout.attachment; delete from fanout.stream;

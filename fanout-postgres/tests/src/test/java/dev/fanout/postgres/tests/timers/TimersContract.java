@@ -18,6 +18,7 @@ import dev.fanout.Filter;
 import dev.fanout.Generations;
 import dev.fanout.Outcome;
 import dev.fanout.Projection;
+import dev.fanout.Rebuild;
 import dev.fanout.Rebuilds;
 import dev.fanout.Status;
 import dev.fanout.TransactionalProjection;
@@ -468,6 +469,71 @@ abstract class TimersContract<T> {
         requeueDeadline(fanout);
 
         assertRebuiltWithTimer(fanout);
+    }
+
+    @Test
+    void parked_events_of_a_handler_without_timers_do_not_block_its_switch() throws Exception {
+        Fanout<T> fanout = withParkedOrder("deadlines", false);
+
+        fanout.rebuilds().start("deadlines", Rebuilds.Option.BESIDE);
+
+        until(() -> fanout.rebuilds().latest("deadlines").orElseThrow().state() != Rebuild.State.FILLING);
+        assertThat(fanout.children().parked("deadlines")).isEmpty();
+        assertThat(subjects(fanout, "timer_skipped")).isEmpty();
+    }
+
+    @Test
+    void a_switch_waits_for_a_renamed_handler_that_sets_no_timer_for_a_replay() throws Exception {
+        withParkedOrder("deadlines", true).close();
+        Fanout<T> fanout = started(orders().child(
+                        "expiry",
+                        c -> c.of("orders")
+                                .renamedFrom("deadlines")
+                                .transactional(new SameCode<>((event, tx) -> Outcome.applied()))));
+
+        fanout.rebuilds().start("expiry", Rebuilds.Option.BESIDE);
+
+        until(() -> subjects(fanout, "switch_blocked").contains("expiry"));
+    }
+
+    /** A projection whose generations all run the same code. */
+    private record SameCode<T>(TransactionalProjection<T> code)
+            implements TransactionalProjection<T>, Generations<TransactionalProjection<T>> {
+        @Override
+        public Outcome apply(Event event, T tx) throws Exception {
+            return code.apply(event, tx);
+        }
+
+        @Override
+        public TransactionalProjection<T> open(int generation) {
+            return this;
+        }
+    }
+
+    /** Starts a child that applies one order and parks another, in a database whose other code has a timer. */
+    private Fanout<T> withParkedOrder(String child, boolean setsTimers) throws Exception {
+        AtomicReference<Fanout<T>> self = new AtomicReference<>();
+        SameCode<T> projection = new SameCode<>((event, tx) -> {
+            if (event.replayed()) {
+                return Outcome.applied();
+            }
+            if (event.entity().equals(ORDER)) {
+                return Outcome.park("not ready");
+            }
+            if (setsTimers) {
+                self.get().schedule(tx, "expire", now().plus(ofHours(1)), event(event.entity(), "expired"));
+            }
+            return Outcome.applied();
+        });
+        Fanout<T> fanout = built(orders().child(child, c -> c.of("orders").transactional(projection)));
+        self.set(fanout);
+        fanout.start();
+        schedule(fanout, "remind", ofHours(1), event(ORDER, "reminded"));
+        append(fanout, event(EntityRef.of("order", "2"), "placed"));
+        append(fanout, event(ORDER, "placed"));
+        until(() ->
+                fanout.status().isDrained() && !fanout.children().parked(child).isEmpty());
+        return fanout;
     }
 
     /** Starts a child whose first delivery schedules a timer and then parks, which rolls the timer back. */
