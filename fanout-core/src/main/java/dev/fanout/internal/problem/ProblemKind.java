@@ -176,10 +176,10 @@ public enum ProblemKind {
             again."""),
     REBUILD_INCOMPLETE(Rule.RUNTIME_WARNING, """
             A store may lack [pruned data](history.md#rebuild-after-latest), events that went to other streams, or
-            events from before a `fromHistory` child accepted them. The subject is `CHILD`, or `CHILD@N` for a later generation.
-            Remedy: If events were pruned, [import your current rows](../recipes/add-a-read-model.md#if-the-history-is-pruned), and then
-            run `fanout resolve rebuild_incomplete CHILD`. Otherwise [include any such streams](../recipes/add-a-read-model.md), and
-            rebuild. If no release needs the events, only resolve it."""),
+            events from before a read model or a `fromHistory` child accepted them. The subject is `CHILD`, or `CHILD@N` for a later generation.
+            Remedy: After the rollout, run `fanout rebuild CHILD`. First [include any other streams](../recipes/add-a-read-model.md) that it
+            names. If events were pruned, [import your current rows](../recipes/add-a-read-model.md#if-the-history-is-pruned) instead, and
+            run `fanout resolve rebuild_incomplete CHILD`. If no release needs the events, even after a rollback, only resolve it."""),
     SWITCH_BLOCKED(Rule.RUNTIME_WARNING, """
             The old generation keeps serving, because a blue/green switch would lose events or their effects.
             Remedy: [Requeue, cancel or force the switch](rebuild.md#when-the-switch-is-blocked)."""),
