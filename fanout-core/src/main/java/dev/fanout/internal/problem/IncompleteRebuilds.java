@@ -37,50 +37,34 @@ public final class IncompleteRebuilds {
 
     /** Reports the generation that a rebuild is filling. */
     public static void report(Storage<?> store, Rebuilding rebuild, String reason, Supply supply) {
-        String subject = subject(rebuild.child(), rebuild.generation());
-        String inclusion = supply.inclusion();
-        String first =
-                (inclusion.isEmpty() ? "Append" : "To get the events, " + inclusion + ". If they were pruned, append")
-                        + " the entities' current state, for example with importBaseline, under a new event type, which"
-                        + " handlers with side effects ignore.";
         Problem problem = ProblemKind.REBUILD_INCOMPLETE.problem(
-                subject, "the rebuilt store may lack data: " + reason, remedy(rebuild.generation(), first, supply));
+                subject(rebuild.child(), rebuild.generation()),
+                "the rebuilt store may lack data: " + reason,
+                // A rebuild has just read all that the history has, so another one alone changes nothing.
+                remedy(rebuild.generation(), supply.inclusion().isEmpty() ? Supply.PRUNED : supply));
         store.lag().report(problem, ProblemKind.UNTIL_RESOLVED);
     }
 
     /** Describes a generation that lacks events from before a {@linkplain Gains gain}. */
     public static Problem lacking(String child, int generation, String reason, Supply supply) {
-        String subject = subject(child, generation);
-        String inclusion = supply.inclusion();
-        String first =
-                inclusion.isEmpty() ? "Finish the rollout." : "Unless it is declared already, " + inclusion + ".";
         return ProblemKind.REBUILD_INCOMPLETE.problem(
-                subject, "the child lacks earlier events: " + reason, remedy(generation, first, supply));
+                subject(child, generation), "the child lacks earlier events: " + reason, remedy(generation, supply));
     }
 
-    private static String remedy(int generation, String first, Supply supply) {
-        String child = RemedyTemplate.CHILD;
-        String resolve = "`fanout resolve rebuild_incomplete " + subject(child, generation) + "`";
-        String rollback = " Do not resolve it during a rollback if any release needs those events, because the warning"
-                + " does not return with that release.";
+    /** The same supply MUST give the same remedy before and after a rebuild, so that it does not change once it is followed. */
+    private static String remedy(int generation, Supply supply) {
+        String resolve = "`fanout resolve rebuild_incomplete " + subject(RemedyTemplate.CHILD, generation) + "`";
         if (supply.pruned()) {
-            return "Events were pruned from the history, so a rebuild alone leaves rows wrong. " + importSteps()
-                    + " When the rows are right, or if the child needs none of the missing events, run " + resolve + "."
-                    + rollback + " No rebuild is needed. Only after the import, and only to replace the rows by what it"
-                    + " and the remaining history supply, run `fanout rebuild " + child + " --incomplete`.";
+            return "A rebuild alone cannot supply the missing events. Import your current rows under a new event type, as the"
+                    + " recipe \"Add a read model later\" shows. Then run " + resolve + ".";
         }
-        return first + (supply.window().isEmpty() ? "" : " " + supply.window()) + " Then run `fanout rebuild " + child
-                + "`, unless you replace the child, whose detach ends this warning. If it needs none of the missing"
-                + " events, run " + resolve + " instead." + rollback;
-    }
-
-    /** Returns the sentences that say how a child gets the state whose events were pruned. */
-    public static String importSteps() {
-        return "Import your current rows, as the recipe \"Add a read model later\" shows. For each of the child's entity"
-                + " types, handle a new event type, such as order.imported, that overwrites the entity's rows by their"
-                + " key, and does not fail if a parent row is missing. It must carry all that the missing events supplied. After the rollout, append one such event per row"
-                + " with fanout.emit or importBaseline, parents first: products before orders. Sinks, and methods for a"
-                + " pattern such as order.*, also receive these events.";
+        String rebuild = (supply.window().isEmpty() ? "" : supply.window() + " ")
+                + "After the rollout, run `fanout rebuild " + RemedyTemplate.CHILD + "`";
+        if (supply.inclusion().isEmpty()) {
+            return rebuild + ".";
+        }
+        return "First " + supply.inclusion() + ". " + rebuild
+                + ", unless you replace the child. If no release needs the" + " events, run " + resolve + " instead.";
     }
 
     /** Ends the report of a generation that was emptied or dropped. */

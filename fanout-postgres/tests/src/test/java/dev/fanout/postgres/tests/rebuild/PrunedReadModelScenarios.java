@@ -191,7 +191,7 @@ abstract class PrunedReadModelScenarios<T> {
 
         assertThat(reports()).singleElement().satisfies(problem -> {
             assertThat(problem.cause()).contains("[product.priced]");
-            assertThat(problem.remedy()).contains("Do not resolve it during a rollback if any release needs");
+            assertThat(problem.remedy()).isEqualTo("After the rollout, run `fanout rebuild sales`.");
         });
     }
 
@@ -211,10 +211,11 @@ abstract class PrunedReadModelScenarios<T> {
 
         assertThat(node.status().problems()).hasSize(3).allSatisfy(problem -> {
             assertThat(problem.subject()).isEqualTo("income");
-            assertThat(problem.remedy())
-                    .contains("`fanout rebuild income", "`fanout resolve " + problem.kind() + " income`")
-                    .doesNotContain("sales");
+            assertThat(problem.remedy()).contains("`fanout rebuild income").doesNotContain("sales");
         });
+        assertThat(node.status().problems())
+                .filteredOn(problem -> !problem.kind().equals("rebuild_incomplete"))
+                .allMatch(problem -> problem.remedy().contains("`fanout resolve " + problem.kind() + " income`"));
         node.resolve("rebuild_incomplete", "income");
         node.resolve("timer_skipped", "income");
         node.resolve("order_broken", "sales");
@@ -252,10 +253,9 @@ abstract class PrunedReadModelScenarios<T> {
 
     private static void assertLeadsToImport(String remedy) {
         assertThat(remedy)
-                .containsSubsequence("were pruned", "Import", "order.*", "`fanout resolve rebuild_incomplete sales`")
-                .contains("rollback")
-                .doesNotContain("`fanout rebuild sales`")
-                .endsWith("`fanout rebuild sales --incomplete`.");
+                .containsSubsequence("Import", "a new event type", "Add a read model later")
+                .doesNotContain("`fanout rebuild")
+                .endsWith("`fanout resolve rebuild_incomplete sales`.");
     }
 
     /** Leaves no event of the type {@code product.priced}. Pruning by age keeps each entity's newest event. */
