@@ -70,7 +70,7 @@ public final class BackfillStarter<T> implements Worker {
     }
 
     private boolean checksGains() {
-        return planner.childRegistry().all().stream().anyMatch(ChildSpec::isFromHistory);
+        return planner.childRegistry().all().stream().anyMatch(gains::checks);
     }
 
     private List<Attachment> awaiting(Layout layout) {
@@ -88,7 +88,7 @@ public final class BackfillStarter<T> implements Worker {
     public NextStep step() {
         Inclusions inclusions = store.inclusions();
         Set<Integer> pending = inclusions.activate(planner.childRegistry().all().stream()
-                .filter(ChildSpec::isFromHistory)
+                .filter(gains::checks)
                 .map(ChildSpec::name)
                 .collect(Collectors.toSet()));
         Layout layout = store.leases().survey().layout();

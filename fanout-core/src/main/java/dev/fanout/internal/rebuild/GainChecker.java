@@ -33,8 +33,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reports a {@link ChildSpec#fromHistory()} child that lacks events from before one of its {@link Gains}. It compares event types,
- * not payloads. Event types have no index, so each step reads one batch of the history. Not thread-safe.
+ * Reports a {@link ChildSpec#fromHistory()} child or a read model that lacks events from before one of its {@link Gains}. It
+ * compares event types, not payloads. Event types have no index, so each step reads one batch of the history.
+ * Not thread-safe.
  */
 final class GainChecker<T> {
 
@@ -49,6 +50,11 @@ final class GainChecker<T> {
         this.planner = planner;
         this.store = planner.store();
         this.upcasters = planner.engineConfig().upcasters();
+    }
+
+    /** Returns whether a child's gains are checked. */
+    boolean checks(ChildSpec<T> spec) {
+        return spec.isFromHistory() || planner.engineConfig().impliedHistory().contains(spec.name());
     }
 
     /** Continues a check or starts the next, and returns whether there was one. */
@@ -83,8 +89,7 @@ final class GainChecker<T> {
     /** The layout MUST be older than the gains, which a backfill's owner settles before it makes progress. */
     private @Nullable Check next(Layout layout, Collection<ChildSpec<T>> specs, Predicate<Attachment> selected) {
         Gains gains = store.gains();
-        List<ChildSpec<T>> declared =
-                specs.stream().filter(ChildSpec::isFromHistory).toList();
+        List<ChildSpec<T>> declared = specs.stream().filter(this::checks).toList();
         if (declared.isEmpty()) {
             return null;
         }
@@ -93,7 +98,9 @@ final class GainChecker<T> {
         for (ChildSpec<T> spec : declared) {
             Attachment child = layout.attachment(spec.name()).filter(selected).orElse(null);
             for (Gain gain : open.getOrDefault(spec.name(), List.of())) {
+                // A read model that started at the tail may have the earlier rows from an import.
                 if (child != null
+                        && (spec.isFromHistory() || !gain.roots().isEmpty())
                         && !Inclusions.isAwaiting(child)
                         && DeclarationMapper.matches(spec, child, layout)
                         && !gain.checked().contains(DeclaredFilter.of(spec).text())) {

@@ -11,7 +11,8 @@ import java.util.function.Supplier;
 
 /**
  * Starts a new read model from the history, although it declares no start. Unlike {@link ChildSpec#fromHistory()}, this affects
- * only the first attachment: a child that has run is not searched for earlier events, which its store may have from an import.
+ * only the first attachment: a child that has run is not searched for events from before its start, which its store may have from an
+ * import. It is searched only for the event types and sources that it gains.
  */
 public final class ImpliedHistory {
 

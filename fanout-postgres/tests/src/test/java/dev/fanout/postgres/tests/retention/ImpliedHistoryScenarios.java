@@ -2,6 +2,7 @@
 package dev.fanout.postgres.tests.retention;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import dev.fanout.Append;
 import dev.fanout.ChildSpec;
@@ -11,6 +12,7 @@ import dev.fanout.Fanout;
 import dev.fanout.FanoutBuilder;
 import dev.fanout.Filter;
 import dev.fanout.Outcome;
+import dev.fanout.Projection;
 import dev.fanout.internal.bridge.EngineAccess;
 import dev.fanout.postgres.tests.kit.Warnings;
 import dev.fanout.testkit.Drained;
@@ -86,6 +88,52 @@ abstract class ImpliedHistoryScenarios<T> {
             drain(fanout);
 
             assertThat(received).containsExactly("2", "3");
+            assertThat(fanout.status().problems()).isEmpty();
+        }
+    }
+
+    @Test
+    void a_gained_type_is_reported_with_the_command_that_ends_the_report() throws Exception {
+        publish("before-its-start");
+        Projection resettable = new Projection() {
+            @Override
+            public Outcome apply(Event event) {
+                return ImpliedHistoryScenarios.this.apply(event);
+            }
+
+            @Override
+            public void reset() {
+                received.clear();
+            }
+        };
+        try (Fanout<T> fanout = shop().child(
+                        "totals",
+                        c -> c.of("orders").filter(Filter.type("order.placed")).projection(resettable))
+                .build()) {
+            fanout.inTransaction(
+                    tx -> fanout.append(tx, Append.to("order", "paid").event("order.paid", null)));
+            drain(fanout);
+        }
+        FanoutBuilder<T> next = shop().child(
+                        "totals",
+                        c -> c.of("orders")
+                                .filter(Filter.type("order.placed", "order.paid"))
+                                .projection(resettable));
+        EngineAccess.of(next).impliedHistory("totals");
+
+        try (Fanout<T> fanout = next.build()) {
+            drain(fanout);
+            await().atMost(TIMEOUT).until(() -> !fanout.status().problems().isEmpty());
+            assertThat(fanout.status().problems()).singleElement().satisfies(problem -> {
+                assertThat(problem.kind()).isEqualTo("rebuild_incomplete");
+                assertThat(problem.cause()).contains("[order.paid]");
+                assertThat(problem.remedy()).isEqualTo("After the rollout, run `fanout rebuild totals`.");
+            });
+
+            fanout.rebuilds().start("totals");
+            fanout.rebuilds().await("totals", TIMEOUT, progress -> {});
+
+            assertThat(received).containsExactly("before-its-start replayed", "paid replayed");
             assertThat(fanout.status().problems()).isEmpty();
         }
     }
