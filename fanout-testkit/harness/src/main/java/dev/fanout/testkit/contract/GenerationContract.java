@@ -427,6 +427,27 @@ abstract class GenerationContract<T> extends RebuildFixture<T> {
     }
 
     @Test
+    void parked_events_may_call_timers_once_a_call_of_their_child_has_committed() throws Exception {
+        publishThree();
+        Attachment child = stored("table").attachment();
+        park(take("child/table/0"), child, read(assets(0)));
+        T undone = harness.begin();
+        store.timers().recordCaller(undone, child);
+        store.timers().recordCaller(undone, child);
+        harness.rollback(undone);
+        assertThat(store.timers().hasParkedCalls("table")).isFalse();
+
+        T first = harness.begin();
+        T second = harness.begin();
+        store.timers().recordCaller(first, child);
+        store.timers().recordCaller(second, child); // does not wait for the first
+        harness.commit(second);
+        harness.commit(first);
+
+        assertThat(store.timers().hasParkedCalls("table")).isTrue();
+    }
+
+    @Test
     void an_event_parked_from_the_history_is_counted_separately_until_it_arrives_from_the_log() throws Exception {
         publishThree();
         Attachment child = stored("search").attachment();
