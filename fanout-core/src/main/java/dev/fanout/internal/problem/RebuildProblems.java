@@ -49,15 +49,20 @@ public final class RebuildProblems {
                         + "` resumes delivery at once, but " + AFTER_CANCEL + ".");
     }
 
+    /** Returns whether an operator can force a switch that is blocked for this cause. */
+    public static boolean isForcible(String cause) {
+        return !cause.startsWith(WRONG_GENERATION);
+    }
+
     /** Returns the problem of a blue/green rebuild that does not switch. */
     public static Problem switchBlocked(String child, String cause) {
         return ProblemKind.SWITCH_BLOCKED.problem(
                 child,
                 cause,
-                cause.startsWith(WRONG_GENERATION)
+                !isForcible(cause)
                         ? "Let a running deploy finish. If this remains, run `fanout rebuild --cancel " + child
                                 + "`, and start the rebuild again."
-                        : "Fix the cause and requeue the parked entities, cancel the rebuild with `fanout rebuild --cancel "
+                        : "Fix the cause and requeue any parked entities, cancel the rebuild with `fanout rebuild --cancel "
                                 + child + "`, or force the switch with `fanout rebuild --force-switch " + child + "`.");
     }
 

@@ -5,7 +5,10 @@ import dev.fanout.Progress;
 import dev.fanout.Rebuild;
 import dev.fanout.Rebuilds;
 import dev.fanout.StartRefusedException;
+import dev.fanout.Status;
 import dev.fanout.StoreUnavailableException;
+import dev.fanout.internal.bridge.EngineAccess;
+import dev.fanout.internal.problem.RebuildProblems;
 import dev.fanout.internal.store.OrderedHistory;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -31,8 +34,13 @@ final class RebuildCommand implements Action {
 
     @Option(
             names = "--beside",
-            description = "Fill a new generation while the current one serves reads. Default: in place.")
+            description = "Fill a new generation while the current one serves reads. Default for a handler with tables.")
     boolean beside;
+
+    @Option(
+            names = "--in-place",
+            description = "Empty the store or the handler's tables, and fill them again. Default for other handlers.")
+    boolean inPlace;
 
     @Option(names = "--drill", description = "Fill a new generation, compare it with the current one, and drop it.")
     boolean drill;
@@ -59,7 +67,7 @@ final class RebuildCommand implements Action {
 
     @Option(
             names = "--force-switch",
-            description = "Let the running --beside rebuild switch although its new generation lacks entities.")
+            description = "Let the running blue/green rebuild switch although its new generation lacks entities or rows.")
     boolean forceSwitch;
 
     @Option(
@@ -76,13 +84,13 @@ final class RebuildCommand implements Action {
 
     @Override
     public Exit run(Session session) {
-        if (Stream.of(beside, drill, follow, cancel, forceSwitch)
+        if (Stream.of(beside, inPlace, drill, follow, cancel, forceSwitch)
                         .filter(given -> given)
                         .count()
                 > 1) {
             throw CommandFailure.usage(
                     "the options do not fit together",
-                    "Give at most one of --beside, --drill, --follow, --cancel and --force-switch.");
+                    "Give at most one of --beside, --in-place, --drill, --follow, --cancel and --force-switch.");
         }
         session.requireAttached(child);
         Rebuilds<?> rebuilds = session.fanout().rebuilds();
@@ -112,9 +120,10 @@ final class RebuildCommand implements Action {
         AtomicBoolean noted = new AtomicBoolean();
         try {
             return rebuilds.await(child, wait.timeout, progress -> {
-                        progressBar.accept(labelled(progress));
-                        if (started.form() == Rebuild.Form.BESIDE && !noted.get()) {
-                            blocked(session).ifPresent(rebuild -> {
+                        Optional<Rebuild> now = started.form() == Rebuild.Form.BESIDE ? poll(rebuilds) : Optional.empty();
+                        progressBar.accept(labelled(progress, now));
+                        if (!noted.get()) {
+                            now.filter(rebuild -> blocker(session, rebuild).isPresent()).ifPresent(rebuild -> {
                                 if (!follow) {
                                     throw new SwitchBlocked();
                                 }
@@ -130,9 +139,11 @@ final class RebuildCommand implements Action {
         }
     }
 
-    /** The counts can far exceed the child's own events. */
-    private Progress labelled(Progress progress) {
-        String what = "scanning the history of all streams for " + child;
+    /** The counts can far exceed the child's own events. The drop waits a lease, with a full bar. */
+    private Progress labelled(Progress progress, Optional<Rebuild> now) {
+        String what = now.filter(rebuild -> rebuild.state() == Rebuild.State.DROPPING).isPresent()
+                ? "finishing the rebuild of " + child + " and dropping the unused copy"
+                : "scanning the history of all streams for " + child;
         return new Progress(what, progress.done(), progress.total(), progress.elapsed(), progress.over());
     }
 
@@ -141,28 +152,50 @@ final class RebuildCommand implements Action {
         private static final long serialVersionUID = 1L;
     }
 
-    private Optional<Rebuild> blocked(Session session) {
+    private Optional<Rebuild> poll(Rebuilds<?> rebuilds) {
         try {
-            return session.fanout().rebuilds().latest(child).filter(rebuild -> isBlocked(session, rebuild));
+            return rebuilds.latest(child);
         } catch (StoreUnavailableException outage) {
             return Optional.empty(); // the wait outlasts an outage
         }
     }
 
-    private boolean isBlocked(Session session, Rebuild rebuild) {
-        return rebuild.form() == Rebuild.Form.BESIDE
-                && rebuild.state() == Rebuild.State.FILLING
-                && rebuild.cause().isPresent()
-                && session.fanout().status().problems().stream()
-                        .anyMatch(problem -> problem.kind().equals("switch_blocked")
-                                && problem.subject().equals(child));
+    /** Returns the problem that keeps the rebuild from switching. */
+    private Optional<Status.Problem> blocker(Session session, Rebuild rebuild) {
+        if (rebuild.form() != Rebuild.Form.BESIDE
+                || rebuild.state() != Rebuild.State.FILLING
+                || rebuild.cause().isEmpty()) {
+            return Optional.empty();
+        }
+        try {
+            return session.fanout().status().problems().stream()
+                    .filter(problem -> problem.kind().equals("switch_blocked")
+                            && problem.subject().equals(child))
+                    .findFirst();
+        } catch (StoreUnavailableException outage) {
+            return Optional.empty();
+        }
     }
 
     private Rebuild start(Session session, Rebuilds<?> rebuilds) {
         Set<Rebuilds.Option> options = EnumSet.noneOf(Rebuilds.Option.class);
         List<String> effects = new ArrayList<>();
-        if (beside || drill) {
-            options.add(beside ? Rebuilds.Option.BESIDE : Rebuilds.Option.DRILL);
+        List<String> tables = EngineAccess.of(session.fanout().inspect()).tables(child);
+        String named = (tables.size() == 1 ? "the table " : "the tables ") + String.join(", ", tables);
+        if (inPlace) {
+            options.add(Rebuilds.Option.IN_PLACE);
+        }
+        if (drill) {
+            options.add(Rebuilds.Option.DRILL);
+        } else if (!tables.isEmpty() && inPlace) {
+            effects.add("empty " + named + ", so that readers miss rows until the rebuild of " + child + " ends");
+        } else if (!tables.isEmpty()) {
+            // MUST be explicit: in a rolling deploy, a release without tables would empty the store instead.
+            options.add(Rebuilds.Option.BESIDE);
+            effects.add("fill a copy of " + named + " while readers use the current rows, and then replace all rows in"
+                    + " one transaction, including any that " + child + " did not write");
+        } else if (beside) {
+            options.add(Rebuilds.Option.BESIDE);
         } else if (sideEffects) {
             effects.add("empty the store of " + child + " only if its projection implements reset(), otherwise apply"
                     + " every event again on top of the existing data");
@@ -216,16 +249,23 @@ final class RebuildCommand implements Action {
     }
 
     private Exit forceSwitch(Session session, Rebuilds<?> rebuilds) {
+        List<String> counts = rebuilds.latest(child).filter(rebuild -> !rebuild.state().isOver()).stream()
+                .flatMap(rebuild -> rebuild.tables().stream())
+                .map(Rebuild.Table::toString)
+                .toList();
         confirmation.require(
                 session,
-                "switch " + child + " to its new generation even if that lacks entities, and drop the current one");
+                counts.isEmpty()
+                        ? "switch " + child + " to its new generation even if that lacks entities or rows, and drop the current one"
+                        : "replace all rows in the tables of " + child + " by those of their copies, and lose any that the"
+                                + " copies lack (" + String.join("; ", counts) + ")");
         boolean changed = rebuilds.forceSwitch(child);
         session.output()
                 .result(
                         Json.object("child", child, "changed", changed),
                         changed
                                 ? child + " switches as soon as its new generation has caught up."
-                                : child + " has no --beside rebuild that waits to switch.");
+                                : child + " has no blue/green rebuild that waits to switch.");
         return Exit.OK;
     }
 
@@ -234,17 +274,21 @@ final class RebuildCommand implements Action {
         lines.add("Rebuild of " + child + ": " + Text.label(rebuild.state()) + " after "
                 + Durations.format(rebuild.elapsed()) + ", " + Text.events(rebuild.applied()) + " applied, "
                 + Text.entities(rebuild.parked()) + " parked");
+        rebuild.tables().forEach(table -> lines.add("  table " + (rebuild.state() == Rebuild.State.DONE ? table.name() + " had " + Text.count(table.liveRows(), "row", "rows") + ", and the rebuild gave it " + table.copyRows() : table)));
         if (rebuild.ignoredAppends() > 0) {
             lines.add("  appends ignored for replayed events: " + rebuild.ignoredAppends());
         }
         rebuild.cause().ifPresent(cause -> lines.addAll(Text.labelled("  cause: ", cause)));
-        if (isBlocked(session, rebuild)) {
+        Optional<Status.Problem> blocker = blocker(session, rebuild);
+        if (blocker.isPresent()) {
             session.fanout().children().list().stream()
                     .filter(generation ->
                             rebuild.parked() > 0 && generation.name().startsWith(child + "@"))
                     .forEach(generation -> lines.add("  next:  " + session.command("parked list", generation.name())));
             lines.add("  or:    " + session.command("rebuild --cancel", child));
-            lines.add("  or:    " + session.command("rebuild --force-switch", child));
+            if (RebuildProblems.isForcible(blocker.get().cause())) {
+                lines.add("  or:    " + session.command("rebuild --force-switch", child));
+            }
         } else if (!rebuild.state().isOver() || rebuild.parked() > 0) {
             lines.add("  next:  "
                     + session.command(rebuild.state().isOver() ? "parked list" : "rebuild --follow", child));
@@ -268,6 +312,11 @@ final class RebuildCommand implements Action {
                                 rebuild.parked(),
                                 "ignoredAppends",
                                 rebuild.ignoredAppends(),
+                                "tables",
+                                rebuild.tables().stream()
+                                        .map(table -> Json.object(
+                                                "name", table.name(), "liveRows", table.liveRows(), "copyRows", table.copyRows()))
+                                        .toList(),
                                 "cause",
                                 rebuild.cause(),
                                 "elapsedMillis",

@@ -3,12 +3,15 @@ package dev.fanout.console;
 
 import dev.fanout.Children;
 import dev.fanout.EntityRef;
+import dev.fanout.Rebuild;
 import dev.fanout.Rebuilds;
+import dev.fanout.internal.bridge.EngineAccess;
 import dev.fanout.internal.problem.DiscardRefusals;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** Turns the parameters of a POST into an {@link Action}. Changes nothing itself. */
@@ -105,8 +108,15 @@ final class Actions {
     private Action rebuild() {
         String child = child();
         List<Rebuilds.Option> options = new ArrayList<>();
+        List<String> tables = EngineAccess.of(exchange.fanout().inspect()).tables(child);
         switch (exchange.optional("form")) {
-            case "", "in-place" -> {}
+            case "" -> {
+                // MUST be explicit: in a rolling deploy, a release without tables would empty the store instead.
+                if (!tables.isEmpty()) {
+                    options.add(Rebuilds.Option.BESIDE);
+                }
+            }
+            case "in-place" -> options.add(Rebuilds.Option.IN_PLACE);
             case "blue-green" -> options.add(Rebuilds.Option.BESIDE);
             case "drill" -> options.add(Rebuilds.Option.DRILL);
             default -> throw Refusal.invalid("The parameter \"form\" must be in-place, blue-green or drill.");
@@ -124,6 +134,7 @@ final class Actions {
                 "Rebuild " + child + "?",
                 "A node that runs this handler delivers the whole history to it again.",
                 "Rebuild");
+        confirmation.model().with("tables", String.join(", ", tables));
         return onChild(" options=" + options, confirmation, Result.REBUILDING, () -> {
             exchange.fanout().rebuilds().request(child, REBUILD_TIMEOUT, options.toArray(Rebuilds.Option[]::new));
             return 1L;
@@ -146,11 +157,18 @@ final class Actions {
 
     private Action forceSwitch() {
         String child = child();
+        String counts = exchange.fanout().rebuilds().latest(child).filter(rebuild -> !rebuild.state().isOver()).stream()
+                .flatMap(rebuild -> rebuild.tables().stream())
+                .map(Rebuild.Table::toString)
+                .collect(Collectors.joining("\n"));
         Page confirmation = confirmation(
                 "Force the switch of " + child + "?",
-                "Readers switch to the new generation although it lacks entities, and the current generation is"
-                        + " dropped. This cannot be undone.",
+                (counts.isEmpty()
+                                ? "Readers switch to the new generation although it lacks entities or rows, and the current" + " generation is dropped."
+                                : "The rows of the copies replace all live rows, and any that the copies lack are lost.")
+                        + " This cannot be undone.",
                 "Force the switch");
+        confirmation.model().with("example", counts);
         return onChild(
                 "",
                 confirmation,

@@ -12,6 +12,7 @@ import dev.fanout.Status;
 import dev.fanout.internal.bridge.DeliveryTrace;
 import dev.fanout.internal.bridge.EngineAccess;
 import dev.fanout.internal.bridge.ParkedOperations.ParkedPage;
+import dev.fanout.internal.problem.RebuildProblems;
 import dev.fanout.internal.store.FailureFacts;
 import dev.fanout.internal.store.ParkedCause;
 import java.util.ArrayList;
@@ -229,7 +230,7 @@ final class ChildPage {
         boolean running = latest.isPresent() && !latest.get().state().isOver();
         boolean blocked = status.problems().stream()
                 .anyMatch(problem -> problem.kind().equals("switch_blocked")
-                        && problem.subject().equals(declared));
+                        && problem.subject().equals(declared) && RebuildProblems.isForcible(problem.cause()));
         model.with("rebuild", latest.map(ChildPage::rebuild))
                 .with(
                         "forceButton",
@@ -259,6 +260,15 @@ final class ChildPage {
                 .with("total", total)
                 .with("applied", rebuild.applied())
                 .with("ignoredAppends", Optional.of(rebuild.ignoredAppends()).filter(count -> count > 0))
+                .withList(
+                        "tables",
+                        rebuild.tables().stream()
+                                .map(table -> new Model()
+                                        .with("name", table.name())
+                                        .with("replaced", rebuild.state() == Rebuild.State.DONE)
+                                        .with("liveRows", table.liveRows())
+                                        .with("copyRows", table.copyRows()))
+                                .toList())
                 .with("remaining", rebuild.progress().remaining().filter(time -> !over && !time.isZero()))
                 .with("ended", rebuild.ended().map(Formats::time))
                 .with("cause", rebuild.cause());

@@ -1,0 +1,86 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.fanout.testkit.FanoutTest;
+import dev.fanout.testkit.TestDatabase;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import tools.jackson.databind.JsonNode;
+
+/** Rebuilds a handler that names its tables from the command line. */
+@FanoutTest
+@Tag("long")
+class RebuildTablesTest {
+
+    private static final String IDS = "select id from sale order by id";
+
+    private final TestDatabase database;
+    private final SalesTable application;
+
+    RebuildTablesTest(TestDatabase database) throws Exception {
+        this.database = database;
+        this.application = new SalesTable(database);
+    }
+
+    @AfterEach
+    void close() {
+        application.close();
+    }
+
+    @Test
+    @Tag("core")
+    void the_default_announces_a_copy_and_reports_both_counts() {
+        database.execute("insert into sale values ('by hand')");
+
+        assertThat(run("rebuild", "revenue").exits(Exit.NOT_CONFIRMED.code()).err())
+                .contains("fill a copy of the table sale while readers use the current rows", "did not write")
+                .doesNotContain("empty");
+        assertThat(application.fanout.rebuilds().latest("revenue")).isEmpty();
+
+        assertThat(run("rebuild", "revenue", "--yes").exits(0).out())
+                .contains("table sale had 3 rows, and the rebuild gave it 2");
+        assertThat(database.column(IDS)).containsExactly("1", "2");
+        JsonNode report = run("rebuild", "revenue", "--follow", "--json").json();
+        assertThat(report.get("form").asString()).isEqualTo("beside");
+        assertThat(report.get("tables")).hasToString("[{\"name\":\"sale\",\"liveRows\":3,\"copyRows\":2}]");
+    }
+
+    @Test
+    void a_blocked_switch_shows_the_rows_that_forcing_it_loses() {
+        database.execute("insert into sale select 'other ' || generate_series(1, 8)");
+
+        Run blocked = run("rebuild", "revenue", "--yes");
+        assertThat(blocked.exit()).isNotZero();
+        assertThat(blocked.out()).contains("table sale has 10 live rows and 2 in its copy", "rebuild --force-switch");
+        assertThat(run("rebuild", "revenue", "--force-switch")
+                        .exits(Exit.NOT_CONFIRMED.code())
+                        .err())
+                .contains("lose any that the copies lack (sale has 10 live rows and 2 in its copy)");
+        assertThat(database.column(IDS)).hasSize(10);
+
+        run("rebuild", "revenue", "--force-switch", "--yes").exits(0);
+        run("rebuild", "revenue", "--follow").exits(0);
+        assertThat(database.column(IDS)).containsExactly("1", "2");
+    }
+
+    @Test
+    void a_refusal_offers_in_place_which_names_the_tables_that_it_empties() {
+        database.execute("insert into sale values ('by hand'); create rule kept as on update to sale do instead nothing");
+
+        assertThat(run("rebuild", "revenue", "--yes").exits(Exit.FAILED.code()).err())
+                .contains("--in-place");
+        run("rebuild", "revenue", "--in-place", "--beside").exits(Exit.USAGE.code());
+        assertThat(database.column(IDS)).hasSize(3);
+
+        assertThat(run("rebuild", "revenue", "--in-place", "--yes").exits(0).err())
+                .contains("empty the table sale, so that readers miss rows");
+        assertThat(database.column(IDS)).containsExactly("1", "2");
+    }
+
+    private Run run(String... arguments) {
+        return Run.of(Run.environment(database), arguments);
+    }
+}
