@@ -34,7 +34,8 @@ final class RebuildCommand implements Action {
 
     @Option(
             names = "--beside",
-            description = "Fill a new generation while the current one serves reads. Default for a handler with tables.")
+            description =
+                    "Fill a new generation while the current one serves reads. Default for a handler with tables.")
     boolean beside;
 
     @Option(
@@ -67,7 +68,8 @@ final class RebuildCommand implements Action {
 
     @Option(
             names = "--force-switch",
-            description = "Let the running blue/green rebuild switch although its new generation lacks entities or rows.")
+            description =
+                    "Let the running blue/green rebuild switch although its new generation lacks entities or rows.")
     boolean forceSwitch;
 
     @Option(
@@ -120,17 +122,20 @@ final class RebuildCommand implements Action {
         AtomicBoolean noted = new AtomicBoolean();
         try {
             return rebuilds.await(child, wait.timeout, progress -> {
-                        Optional<Rebuild> now = started.form() == Rebuild.Form.BESIDE ? poll(rebuilds) : Optional.empty();
+                        Optional<Rebuild> now =
+                                started.form() == Rebuild.Form.BESIDE ? poll(rebuilds) : Optional.empty();
                         progressBar.accept(labelled(progress, now));
                         if (!noted.get()) {
-                            now.filter(rebuild -> blocker(session, rebuild).isPresent()).ifPresent(rebuild -> {
-                                if (!follow) {
-                                    throw new SwitchBlocked();
-                                }
-                                noted.set(true);
-                                session.output()
-                                        .note(Text.summary(rebuild.cause().orElse(""), 2_000));
-                            });
+                            now.filter(rebuild -> blocker(session, rebuild).isPresent())
+                                    .ifPresent(rebuild -> {
+                                        if (!follow) {
+                                            throw new SwitchBlocked();
+                                        }
+                                        noted.set(true);
+                                        session.output()
+                                                .note(Text.summary(
+                                                        rebuild.cause().orElse(""), 2_000));
+                                    });
                         }
                     })
                     .orElse(started);
@@ -141,9 +146,10 @@ final class RebuildCommand implements Action {
 
     /** The counts can far exceed the child's own events. The drop waits a lease, with a full bar. */
     private Progress labelled(Progress progress, Optional<Rebuild> now) {
-        String what = now.filter(rebuild -> rebuild.state() == Rebuild.State.DROPPING).isPresent()
-                ? "finishing the rebuild of " + child + " and dropping the unused copy"
-                : "scanning the history of all streams for " + child;
+        String what =
+                now.filter(rebuild -> rebuild.state() == Rebuild.State.DROPPING).isPresent()
+                        ? "finishing the rebuild of " + child + " and dropping the unused copy"
+                        : "scanning the history of all streams for " + child;
         return new Progress(what, progress.done(), progress.total(), progress.elapsed(), progress.over());
     }
 
@@ -249,16 +255,21 @@ final class RebuildCommand implements Action {
     }
 
     private Exit forceSwitch(Session session, Rebuilds<?> rebuilds) {
-        List<String> counts = rebuilds.latest(child).filter(rebuild -> !rebuild.state().isOver()).stream()
+        List<String> counts = rebuilds
+                .latest(child)
+                .filter(rebuild -> !rebuild.state().isOver())
+                .stream()
                 .flatMap(rebuild -> rebuild.tables().stream())
                 .map(Rebuild.Table::toString)
                 .toList();
         confirmation.require(
                 session,
                 counts.isEmpty()
-                        ? "switch " + child + " to its new generation even if that lacks entities or rows, and drop the current one"
-                        : "replace all rows in the tables of " + child + " by those of their copies, and lose any that the"
-                                + " copies lack (" + String.join("; ", counts) + ")");
+                        ? "switch " + child
+                                + " to its new generation even if that lacks entities or rows, and drop the current one"
+                        : "replace all rows in the tables of " + child
+                                + " by those of their copies, and lose any that the" + " copies lack ("
+                                + String.join("; ", counts) + ")");
         boolean changed = rebuilds.forceSwitch(child);
         session.output()
                 .result(
@@ -274,7 +285,12 @@ final class RebuildCommand implements Action {
         lines.add("Rebuild of " + child + ": " + Text.label(rebuild.state()) + " after "
                 + Durations.format(rebuild.elapsed()) + ", " + Text.events(rebuild.applied()) + " applied, "
                 + Text.entities(rebuild.parked()) + " parked");
-        rebuild.tables().forEach(table -> lines.add("  table " + (rebuild.state() == Rebuild.State.DONE ? table.name() + " had " + Text.count(table.liveRows(), "row", "rows") + ", and the rebuild gave it " + table.copyRows() : table)));
+        rebuild.tables()
+                .forEach(table -> lines.add("  table "
+                        + (rebuild.state() == Rebuild.State.DONE
+                                ? table.name() + " had " + Text.count(table.liveRows(), "row", "rows")
+                                        + ", and the rebuild gave it " + table.copyRows()
+                                : table)));
         if (rebuild.ignoredAppends() > 0) {
             lines.add("  appends ignored for replayed events: " + rebuild.ignoredAppends());
         }
@@ -315,7 +331,12 @@ final class RebuildCommand implements Action {
                                 "tables",
                                 rebuild.tables().stream()
                                         .map(table -> Json.object(
-                                                "name", table.name(), "liveRows", table.liveRows(), "copyRows", table.copyRows()))
+                                                "name",
+                                                table.name(),
+                                                "liveRows",
+                                                table.liveRows(),
+                                                "copyRows",
+                                                table.copyRows()))
                                         .toList(),
                                 "cause",
                                 rebuild.cause(),

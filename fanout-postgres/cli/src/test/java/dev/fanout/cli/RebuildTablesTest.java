@@ -68,7 +68,8 @@ class RebuildTablesTest {
 
     @Test
     void a_refusal_offers_in_place_which_names_the_tables_that_it_empties() {
-        database.execute("insert into sale values ('by hand'); create rule kept as on update to sale do instead nothing");
+        database.execute(
+                "insert into sale values ('by hand'); create rule kept as on update to sale do instead nothing");
 
         assertThat(run("rebuild", "revenue", "--yes").exits(Exit.FAILED.code()).err())
                 .contains("--in-place");

@@ -157,14 +157,20 @@ final class Actions {
 
     private Action forceSwitch() {
         String child = child();
-        String counts = exchange.fanout().rebuilds().latest(child).filter(rebuild -> !rebuild.state().isOver()).stream()
+        String counts = exchange
+                .fanout()
+                .rebuilds()
+                .latest(child)
+                .filter(rebuild -> !rebuild.state().isOver())
+                .stream()
                 .flatMap(rebuild -> rebuild.tables().stream())
                 .map(Rebuild.Table::toString)
                 .collect(Collectors.joining("\n"));
         Page confirmation = confirmation(
                 "Force the switch of " + child + "?",
                 (counts.isEmpty()
-                                ? "Readers switch to the new generation although it lacks entities or rows, and the current" + " generation is dropped."
+                                ? "Readers switch to the new generation although it lacks entities or rows, and the current"
+                                        + " generation is dropped."
                                 : "The rows of the copies replace all live rows, and any that the copies lack are lost.")
                         + " This cannot be undone.",
                 "Force the switch");

@@ -230,7 +230,8 @@ final class ChildPage {
         boolean running = latest.isPresent() && !latest.get().state().isOver();
         boolean blocked = status.problems().stream()
                 .anyMatch(problem -> problem.kind().equals("switch_blocked")
-                        && problem.subject().equals(declared) && RebuildProblems.isForcible(problem.cause()));
+                        && problem.subject().equals(declared)
+                        && RebuildProblems.isForcible(problem.cause()));
         model.with("rebuild", latest.map(ChildPage::rebuild))
                 .with(
                         "forceButton",

@@ -129,8 +129,12 @@ final class Problems {
         return switch (problem.kind()) {
             case "parked_events" -> new Link("Review parked", exchange.childUrl(subject) + "#causes");
             case "rebuilding" -> new Link("See progress", rebuild);
-            case "rebuild_failing", "rebuild_stalled", "rebuild_incomplete", "switch_blocked", "lost_records", "needs_rebuild" ->
-                new Link("Open rebuild", rebuild);
+            case "rebuild_failing",
+                    "rebuild_stalled",
+                    "rebuild_incomplete",
+                    "switch_blocked",
+                    "lost_records",
+                    "needs_rebuild" -> new Link("Open rebuild", rebuild);
             case "dead_queue_items",
                     "unconsumed_queue",
                     "queue_filter_failing",
