@@ -6,7 +6,6 @@ import com.example.revenue.Events.OrderSaved;
 import com.example.revenue.Events.ProductSaved;
 import dev.fanout.spring.boot.FanoutEvent;
 import dev.fanout.spring.boot.FanoutHandler;
-import dev.fanout.spring.boot.OnReset;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.stereotype.Component;
 import org.springframework.transaction.annotation.Transactional;
@@ -22,7 +21,7 @@ class Revenue {
 
     // snippet: revenue-handler
     @Transactional
-    @FanoutHandler(value = "revenue", strictOrder = true)
+    @FanoutHandler(value = "revenue", tables = "product_category, revenue")
     public void on(ProductSaved product) {
         jdbc.update("""
                 insert into product_category values (?, ?)
@@ -43,11 +42,6 @@ class Revenue {
     @FanoutHandler("revenue")
     public void on(OrderDeleted order) {
         jdbc.update("delete from revenue where order_id = ?", order.id());
-    }
-
-    @OnReset("revenue")
-    public void reset() {
-        jdbc.update("truncate product_category, revenue");
     }
     // end
 

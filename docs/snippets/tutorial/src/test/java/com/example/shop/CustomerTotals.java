@@ -18,7 +18,7 @@ class CustomerTotals {
         this.jdbc = jdbc;
     }
 
-    @FanoutHandler(value = "totals", fromHistory = true)
+    @FanoutHandler(value = "totals", tables = "customer_total")
     @Transactional
     void add(Orders.Placed order) {
         jdbc.update("""

@@ -4,7 +4,6 @@ package com.example.shop;
 
 import dev.fanout.spring.boot.FanoutEvent;
 import dev.fanout.spring.boot.FanoutHandler;
-import dev.fanout.spring.boot.OnReset;
 import java.util.List;
 import java.util.Map;
 import org.springframework.context.ApplicationEventPublisher;
@@ -33,7 +32,7 @@ class Sales {
         events.publishEvent(customer);
     }
 
-    @FanoutHandler(value = "sales", strictOrder = true)
+    @FanoutHandler(value = "sales", tables = "residence, sale")
     void locate(Moved customer) {
         jdbc.update("""
                 insert into residence values (?, ?)
@@ -47,11 +46,6 @@ class Sales {
                 insert into sale values (?, (select country from residence where email = ?), ?)
                 on conflict (order_id) do update set country = excluded.country, cents = excluded.cents
                 """, order.id(), order.email(), order.cents());
-    }
-
-    @OnReset("sales")
-    void reset() {
-        jdbc.update("truncate residence, sale");
     }
 
     @GetMapping("/sales")
