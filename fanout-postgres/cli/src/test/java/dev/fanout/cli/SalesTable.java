@@ -36,7 +36,14 @@ final class SalesTable
     SalesTable(TestDatabase database) throws Exception {
         database.reset();
         database.execute("drop table if exists sale cascade; create table sale (id text primary key)");
-        fanout = Fanout.builder(PostgresStore.of(database.pool(8)))
+        // Copies need an interceptor, which the starter always has.
+        PostgresStore store = PostgresStore.builder(database.pool(8))
+                .deliveryInterceptor((connection, work) -> {
+                    work.run(() -> {});
+                    connection.commit();
+                })
+                .build();
+        fanout = Fanout.builder(store)
                 .settings(Settings.defaults()
                         .pollInterval(Duration.ofMillis(100))
                         .reconcileInterval(Duration.ofMillis(100))
