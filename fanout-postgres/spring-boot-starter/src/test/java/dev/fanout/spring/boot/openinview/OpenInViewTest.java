@@ -288,6 +288,20 @@ class OpenInViewTest {
         });
     }
 
+    @Test
+    void an_advisory_lock_keeps_its_connection() throws Exception {
+        Appended placed = place("locked");
+        inView(() -> {
+            entityManager.createNativeQuery("select pg_try_advisory_lock(7)").getSingleResult();
+            fanout.awaitApplied("receipts", placed, TIMEOUT);
+            assertThat(holdsConnection()).isTrue();
+            return assertThat(entityManager
+                            .createNativeQuery("select pg_advisory_unlock(7)")
+                            .getSingleResult())
+                    .isEqualTo(true);
+        });
+    }
+
     private Appended place(String id) {
         try (var committed = CommittedAppends.collect()) {
             tx.executeWithoutResult(status -> context.publishEvent(new Placed(id)));

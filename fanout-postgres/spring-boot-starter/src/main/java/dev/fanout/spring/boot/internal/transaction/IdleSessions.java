@@ -2,6 +2,10 @@
 package dev.fanout.spring.boot.internal.transaction;
 
 import jakarta.persistence.EntityManager;
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
 import org.hibernate.engine.spi.SessionImplementor;
 import org.hibernate.resource.jdbc.internal.LogicalConnectionManagedImpl;
 import org.hibernate.resource.jdbc.spi.LogicalConnectionImplementor;
@@ -13,6 +17,9 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  * connection until the session closes, which under open-in-view is the end of the request.
  */
 public final class IdleSessions {
+
+    private static final String ADVISORY_LOCKS =
+            "select from pg_locks where pid = pg_backend_pid() and locktype = 'advisory'";
 
     private IdleSessions() {}
 
@@ -37,9 +44,27 @@ public final class IdleSessions {
             // A session that was given its connection could not take another. An open result is a registered resource.
             if (connection instanceof LogicalConnectionManagedImpl
                     && !session.isTransactionInProgress()
-                    && !connection.getResourceRegistry().hasRegisteredResources()) {
+                    && !connection.getResourceRegistry().hasRegisteredResources()
+                    && connection.isPhysicallyConnected()
+                    && !mayHoldLock(connection.getPhysicalConnection())) {
                 connection.manualDisconnect();
             }
+        }
+    }
+
+    /** The pool would hand a session's advisory lock to the next borrower. */
+    private static boolean mayHoldLock(Connection connection) {
+        try {
+            if (!connection.getMetaData().getDatabaseProductName().equals("PostgreSQL")) {
+                return false;
+            }
+            try (PreparedStatement locks = connection.prepareStatement(ADVISORY_LOCKS);
+                    ResultSet rows = locks.executeQuery()) {
+                return rows.next();
+            }
+        } catch (SQLException unknown) {
+            // The request's own next statement reports a broken connection.
+            return true;
         }
     }
 }
