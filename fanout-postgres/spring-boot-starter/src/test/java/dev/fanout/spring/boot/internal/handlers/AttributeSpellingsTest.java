@@ -27,6 +27,7 @@ import org.springframework.beans.factory.support.RootBeanDefinition;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.core.io.DefaultResourceLoader;
 import org.springframework.mock.env.MockEnvironment;
+import org.springframework.transaction.annotation.Transactional;
 
 /** Each spelling of an annotation attribute gives the same result as the usual one, or a message that names the attribute. */
 class AttributeSpellingsTest {
@@ -100,6 +101,12 @@ class AttributeSpellingsTest {
         void on(List<Placed> events) {}
     }
 
+    static class Sales {
+        @FanoutHandler(value = "sales", tables = "${tables:}")
+        @Transactional
+        public void on(Placed event) {}
+    }
+
     static Stream<Method> parsedAttributes() {
         return Stream.of(
                         FanoutConsumer.class,
@@ -132,6 +139,10 @@ class AttributeSpellingsTest {
             case "rate", "rebuildRate" -> {
                 assertAlike(attribute, "5/min", "5/min ", "5/60s");
                 assertThatThrownBy(() -> declare(attribute, "5")).hasMessageContaining(named);
+            }
+            case "tables" -> {
+                assertAlike(attribute, "sale,revenue", " sale, revenue ", "revenue,sale");
+                assertThatThrownBy(() -> declare(attribute, "sale revenue")).hasMessageContaining(named);
             }
             case "joins" -> {
                 assertAlike(attribute, "false", "FALSE", " false ");
@@ -181,6 +192,7 @@ class AttributeSpellingsTest {
         }
         return List.of(
                 settings(handler(Mail.class, environment).child()),
+                handler(Sales.class, environment).tables(),
                 handler(Totals.class, environment).methods().get(0).maxBatch());
     }
 
