@@ -2,6 +2,7 @@
 package dev.fanout.spring.boot.internal.handlers;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.zaxxer.hikari.HikariDataSource;
@@ -12,12 +13,14 @@ import dev.fanout.spring.boot.OnReset;
 import dev.fanout.spring.boot.autoconfigure.FanoutAppenderAutoConfiguration;
 import dev.fanout.spring.boot.autoconfigure.FanoutAutoConfiguration;
 import dev.fanout.spring.boot.autoconfigure.FanoutHandlersAutoConfiguration;
+import dev.fanout.spring.boot.autoconfigure.FanoutTransactionAutoConfiguration;
 import dev.fanout.testkit.Drained;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.beans.factory.annotation.Autowired;
@@ -132,12 +135,22 @@ class GainedEventTypeTest {
         });
     }
 
+    @Test
+    void a_store_without_the_starters_transactions_refuses_copies() {
+        application(WithTables.class)
+                .withBean("fanoutTransactionCustomizer", Object.class, Object::new)
+                .run(context -> assertThatThrownBy(
+                                () -> Applications.engine(context).rebuilds().start("steps"))
+                        .hasMessageContaining("Let the starter create the store"));
+    }
+
     private ApplicationContextRunner application(Class<?>... beans) {
         return new ApplicationContextRunner()
                 .withConfiguration(AutoConfigurations.of(
                         FanoutAutoConfiguration.class,
                         FanoutAppenderAutoConfiguration.class,
-                        FanoutHandlersAutoConfiguration.class))
+                        FanoutHandlersAutoConfiguration.class,
+                        FanoutTransactionAutoConfiguration.class))
                 .withBean(DataSource.class, () -> pool, definition -> definition.setDestroyMethodName(""))
                 .withBean(DataSourceTransactionManager.class, () -> new DataSourceTransactionManager(pool))
                 .withBean(JdbcTemplate.class, () -> new JdbcTemplate(pool))
