@@ -94,6 +94,16 @@ public final class DefaultInspector implements Inspector, Diagnostics, DeliveryT
     }
 
     @Override
+    public boolean hasSwitched(String child) {
+        var layout = engine.requireOpen().leases().survey().layout();
+        return layout.rebuilds().stream()
+                .filter(rebuild -> rebuild.child().equals(child))
+                .anyMatch(rebuild -> layout.attachments().stream()
+                        .anyMatch(serving ->
+                                serving.child().equals(child) && serving.generation() > rebuild.generation()));
+    }
+
+    @Override
     public List<String> tables(String child) {
         return engine.requireOpen().leases().survey().nodes().stream()
                 .flatMap(node -> Announcements.tables(node, child).stream())

@@ -64,8 +64,8 @@ final class RebuildProblemFinder {
                         "the rebuild of " + name + " is failing"
                                 + held.map(ProblemText::naming).orElse(""),
                         firstLine(cause),
-                        "Fix the cause; the rebuild retries by itself. To give up, run `fanout rebuild --cancel " + name
-                                + "`." + discard));
+                        "Follow any advice in the cause. Otherwise fix the cause; the rebuild retries by itself. To give up, run `fanout rebuild --cancel "
+                                + name + "`." + discard));
     }
 
     /** Returns the event that holds a rebuild, or has failed last. */

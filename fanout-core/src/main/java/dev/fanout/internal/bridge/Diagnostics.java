@@ -28,6 +28,14 @@ public interface Diagnostics {
     List<String> tables(String child);
 
     /**
+     * Reads whether a child's rebuild has switched, and is dropping the former generation.
+     *
+     * @param child the child's name
+     * @return false if a cancelled rebuild or a drill is dropping its own generation
+     */
+    boolean hasSwitched(String child);
+
+    /**
      * Reads the tables that a documents definition watches, as a node last stored them.
      *
      * @param definition the definition's name

@@ -183,7 +183,7 @@ public final class OrderMonitor {
                 warning = problem(
                         attachment,
                         name(later.event()) + " was applied before " + failed.entity() + " version " + failed.version()
-                                + ", which had failed");
+                                + (failed.parked() ? ", which was parked" : ", which had failed"));
             }
         }
     }
@@ -259,13 +259,10 @@ public final class OrderMonitor {
         return ProblemKind.ORDER_BROKEN.problem(
                 subject,
                 cause + ", so a read model that joins entities may be wrong",
-                "If the child joins entities, fix the cause first. If a line precedes its order and fails on a foreign key, let"
-                        + " the line's handler insert the missing row and the order's upsert it, or the rebuild fails that way too."
-                        + " Then run `fanout rebuild " + RemedyTemplate.CHILD
-                        + "`. To make other tenants' failures hold the partition too, declare joins(true), or joins = \"true\" in an"
-                        + " annotation; strictOrder lets no event pass at all. If the child joins nothing, declare joins(false), or"
-                        + " joins = \"false\" in an annotation, or run `fanout resolve order_broken "
+                "Run `fanout rebuild " + RemedyTemplate.CHILD + "` once the cause is fixed. If a foreign key failed,"
+                        + " let the handler insert the missing row. To keep the order across tenants, declare joins(true) or"
+                        + " joins = \"true\". If the child joins nothing, declare joins(false), or run `fanout resolve order_broken "
                         + IncompleteRebuilds.subject(RemedyTemplate.CHILD, attachment.generation())
-                        + "` for now.");
+                        + "`.");
     }
 }

@@ -206,8 +206,9 @@ final class GainChecker<T> {
             String inclusion = unrouted.isPresent() ? HistoryGaps.inclusion(store, root) : "";
             Optional<String> stored = missing.isEmpty()
                     ? unrouted
-                    : Optional.of("it passed events such as "
-                            + missing.stream().limit(10).toList() + " before it accepted them, or started after them");
+                    : Optional.of("it has not received the events of types such as "
+                            + missing.stream().limit(10).toList()
+                            + " that were appended before it began to handle them");
             List<String> pruned = prunedTypes(layout);
             Optional<String> reason = pruned.isEmpty()
                     ? stored

@@ -12,12 +12,15 @@ import dev.fanout.internal.problem.RebuildProblems;
 import dev.fanout.internal.store.OrderedHistory;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.EnumSet;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
@@ -28,6 +31,11 @@ import picocli.CommandLine.Parameters;
 /** Asks a running node for a rebuild, and follows, cancels or forces it. */
 @Command(name = "rebuild", description = "Rebuild a handler's store from the history, on a running node.")
 final class RebuildCommand implements Action {
+
+    /** Reading the status costs more than reading the progress. */
+    private static final Duration STATUS_INTERVAL = Duration.ofSeconds(2);
+
+    private static final Duration DROP_TIMEOUT = Duration.ofMinutes(2);
 
     @Parameters(paramLabel = "CHILD", description = "The handler.")
     String child = "";
@@ -84,6 +92,8 @@ final class RebuildCommand implements Action {
     @Mixin
     Confirmation confirmation = new Confirmation();
 
+    private boolean switched;
+
     @Override
     public Exit run(Session session) {
         if (Stream.of(beside, inPlace, drill, follow, cancel, forceSwitch)
@@ -119,24 +129,26 @@ final class RebuildCommand implements Action {
     /** Returns early if the switch is blocked, because only an operator can end that. A follower keeps waiting. */
     private Rebuild await(Session session, Rebuilds<?> rebuilds, Rebuild started) {
         Consumer<? super Progress> progressBar = session.output().progressBar();
-        AtomicBoolean noted = new AtomicBoolean();
+        Set<String> noted = new HashSet<>();
+        AtomicLong nextStatus = new AtomicLong(System.nanoTime());
         try {
             return rebuilds.await(child, wait.timeout, progress -> {
-                        Optional<Rebuild> now =
-                                started.form() == Rebuild.Form.BESIDE ? poll(rebuilds) : Optional.empty();
-                        progressBar.accept(labelled(progress, now));
-                        if (!noted.get()) {
-                            now.filter(rebuild -> blocker(session, rebuild).isPresent())
-                                    .ifPresent(rebuild -> {
-                                        if (!follow) {
-                                            throw new SwitchBlocked();
-                                        }
-                                        noted.set(true);
-                                        session.output()
-                                                .note(Text.summary(
-                                                        rebuild.cause().orElse(""), 2_000));
-                                    });
+                        Optional<Rebuild> now = poll(rebuilds);
+                        progressBar.accept(labelled(session, progress, now));
+                        if (System.nanoTime() - nextStatus.get() < 0) {
+                            return;
                         }
+                        nextStatus.set(System.nanoTime() + STATUS_INTERVAL.toNanos());
+                        now.flatMap(rebuild -> obstacle(session, rebuild)).ifPresent(problem -> {
+                            if (blocksSwitch(problem) && !follow) {
+                                throw new SwitchBlocked();
+                            }
+                            if (noted.add(problem.kind() + problem.summary())) {
+                                session.output().note(problem.summary());
+                                session.output().note("  cause: " + Text.summary(problem.cause(), 2_000));
+                                session.output().note("  next:  " + problem.remedy());
+                            }
+                        });
                     })
                     .orElse(started);
         } catch (SwitchBlocked blocked) {
@@ -145,12 +157,29 @@ final class RebuildCommand implements Action {
     }
 
     /** The counts can far exceed the child's own events. The drop waits a lease, with a full bar. */
-    private Progress labelled(Progress progress, Optional<Rebuild> now) {
-        String what =
-                now.filter(rebuild -> rebuild.state() == Rebuild.State.DROPPING).isPresent()
-                        ? "finishing the rebuild of " + child + " and dropping the unused copy"
-                        : "scanning the history of all streams for " + child;
+    private Progress labelled(Session session, Progress progress, Optional<Rebuild> now) {
+        String what = "reading all stored events to rebuild " + child;
+        if (progress.over()) {
+            what = "the rebuild of " + child + " has ended";
+        } else if (now.filter(rebuild -> rebuild.state() == Rebuild.State.DROPPING
+                        || rebuild.state().isOver())
+                .isPresent()) {
+            switched = switched || hasSwitched(session);
+            what = switched
+                    ? child + " has switched to the rebuilt data; cleaning up"
+                    : "dropping the unused copy of " + child;
+        } else if (progress.done() > 0 && progress.done() >= progress.total()) {
+            what = "catching up with the latest events for " + child;
+        }
         return new Progress(what, progress.done(), progress.total(), progress.elapsed(), progress.over());
+    }
+
+    private boolean hasSwitched(Session session) {
+        try {
+            return EngineAccess.of(session.fanout().inspect()).hasSwitched(child);
+        } catch (StoreUnavailableException outage) {
+            return false;
+        }
     }
 
     /** Ends the wait from inside the progress callback. */
@@ -166,18 +195,22 @@ final class RebuildCommand implements Action {
         }
     }
 
-    /** Returns the problem that keeps the rebuild from switching. */
-    private Optional<Status.Problem> blocker(Session session, Rebuild rebuild) {
-        if (rebuild.form() != Rebuild.Form.BESIDE
-                || rebuild.state() != Rebuild.State.FILLING
-                || rebuild.cause().isEmpty()) {
+    private static boolean blocksSwitch(Status.Problem problem) {
+        return problem.kind().equals("switch_blocked");
+    }
+
+    /** Returns the problem that keeps the rebuild from continuing. A blocked switch comes first. */
+    private Optional<Status.Problem> obstacle(Session session, Rebuild rebuild) {
+        if (rebuild.state().isOver()) {
             return Optional.empty();
         }
         try {
             return session.fanout().status().problems().stream()
-                    .filter(problem -> problem.kind().equals("switch_blocked")
-                            && problem.subject().equals(child))
-                    .findFirst();
+                    .filter(problem -> Set.of("switch_blocked", "rebuild_failing", "rebuild_stalled")
+                            .contains(problem.kind()))
+                    .filter(problem ->
+                            problem.subject().equals(child) || problem.subject().startsWith(child + "@"))
+                    .max(Comparator.comparing(RebuildCommand::blocksSwitch));
         } catch (StoreUnavailableException outage) {
             return Optional.empty();
         }
@@ -222,6 +255,12 @@ final class RebuildCommand implements Action {
         }
         if (!effects.isEmpty()) {
             confirmation.require(session, String.join(", and ", effects));
+        }
+        if (rebuilds.latest(child)
+                .filter(last -> last.state() == Rebuild.State.DROPPING)
+                .isPresent()) {
+            session.output().note("Waiting until the previous rebuild of " + child + " has dropped its unused copy.");
+            rebuilds.await(child, Collections.min(List.of(wait.timeout, DROP_TIMEOUT)), progress -> {});
         }
         try {
             return rebuilds.request(child, startTimeout, options.toArray(Rebuilds.Option[]::new));
@@ -282,20 +321,26 @@ final class RebuildCommand implements Action {
 
     private Exit report(Session session, Rebuild rebuild) {
         List<String> lines = new ArrayList<>();
-        lines.add("Rebuild of " + child + ": " + Text.label(rebuild.state()) + " after "
+        Optional<Status.Problem> obstacle = obstacle(session, rebuild);
+        Optional<Status.Problem> blocker = obstacle.filter(RebuildCommand::blocksSwitch);
+        String state = obstacle.map(
+                        problem -> problem.kind().replace("rebuild_", "").replace('_', ' '))
+                .orElse(Text.label(rebuild.state()));
+        lines.add("Rebuild of " + child + ": " + state + " after "
                 + Durations.format(rebuild.elapsed()) + ", " + Text.events(rebuild.applied()) + " applied, "
                 + Text.entities(rebuild.parked()) + " parked");
         rebuild.tables()
                 .forEach(table -> lines.add("  table "
                         + (rebuild.state() == Rebuild.State.DONE
                                 ? table.name() + " had " + Text.count(table.liveRows(), "row", "rows")
-                                        + ", and the rebuild gave it " + table.copyRows()
+                                        + ", and the rebuild gave it "
+                                        + String.format(Locale.ROOT, "%,d", table.copyRows())
                                 : table)));
         if (rebuild.ignoredAppends() > 0) {
             lines.add("  appends ignored for replayed events: " + rebuild.ignoredAppends());
         }
-        rebuild.cause().ifPresent(cause -> lines.addAll(Text.labelled("  cause: ", cause)));
-        Optional<Status.Problem> blocker = blocker(session, rebuild);
+        Optional<String> cause = rebuild.cause().or(() -> obstacle.map(Status.Problem::cause));
+        cause.ifPresent(text -> lines.addAll(Text.labelled("  cause: ", text)));
         if (blocker.isPresent()) {
             session.fanout().children().list().stream()
                     .filter(generation ->
@@ -305,6 +350,8 @@ final class RebuildCommand implements Action {
             if (RebuildProblems.isForcible(blocker.get().cause())) {
                 lines.add("  or:    " + session.command("rebuild --force-switch", child));
             }
+        } else if (obstacle.isPresent()) {
+            lines.add("  next:  " + obstacle.get().remedy());
         } else if (!rebuild.state().isOver() || rebuild.parked() > 0) {
             lines.add("  next:  "
                     + session.command(rebuild.state().isOver() ? "parked list" : "rebuild --follow", child));
@@ -339,7 +386,7 @@ final class RebuildCommand implements Action {
                                                 table.copyRows()))
                                         .toList(),
                                 "cause",
-                                rebuild.cause(),
+                                cause,
                                 "elapsedMillis",
                                 rebuild.elapsed()),
                         lines);

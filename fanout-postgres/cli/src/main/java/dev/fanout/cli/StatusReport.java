@@ -6,10 +6,12 @@ import dev.fanout.Children;
 import dev.fanout.Inspector;
 import dev.fanout.Queue;
 import dev.fanout.RateLimits;
+import dev.fanout.Rebuild;
 import dev.fanout.Status;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.stream.Collectors;
 
@@ -24,6 +26,7 @@ final class StatusReport {
     private final List<Audits.Summary> audits;
     private final List<Queue.Statistics> queues;
     private final List<RateLimits.Limit> rateLimits;
+    private final List<Rebuild> rebuilds;
     private final ProblemReport problems;
 
     StatusReport(Session session, Status status) {
@@ -38,6 +41,13 @@ final class StatusReport {
                 .filter(child -> child.stored().state() != Children.State.DETACHED)
                 .map(child -> new ChildStatus(
                         child, partitions.getOrDefault(child.stored().name(), List.of())))
+                .toList();
+        // A rebuild in place has no generation, and is among the problems.
+        this.rebuilds = children.stream()
+                .map(ChildStatus::name)
+                .filter(name -> children.stream().anyMatch(other -> other.name().startsWith(name + "@")))
+                .flatMap(name -> session.fanout().rebuilds().latest(name).stream())
+                .filter(rebuild -> !rebuild.state().isOver())
                 .toList();
         this.problems = new ProblemReport(session, topology, status);
     }
@@ -84,6 +94,13 @@ final class StatusReport {
         }
         lines.add("");
         lines.addAll(table.linesOr("No child is attached."));
+        rebuilds.forEach(rebuild -> lines.add(String.format(
+                Locale.ROOT,
+                "Rebuild of %1$s: %2$s, %3$,d of %4$,d events read. The row %1$s@N is the copy that readers do not use.",
+                rebuild.child(),
+                Text.label(rebuild.state()),
+                rebuild.examined(),
+                Math.max(rebuild.examined(), rebuild.total()))));
         lines.add("");
         if (!queues.isEmpty()) {
             Table items = new Table("QUEUE", "ITEMS", "OLDEST", "DEAD");

@@ -321,7 +321,7 @@ class CommandsTest {
 
         assertThat(rebuilt.json().path("state").asString()).isEqualTo("done");
         assertThat(rebuilt.json().path("ignoredAppends").toString()).isEqualTo("0");
-        assertThat(rebuilt.err()).contains("scanning the history of all streams for search");
+        assertThat(rebuilt.err()).contains("the rebuild of search has ended");
         assertThat(app.resets).hasPositiveValue();
         assertThat(app.applied).extracting(Event::entity).containsExactly(A);
         assertThat(run("rebuild search --cancel --json")

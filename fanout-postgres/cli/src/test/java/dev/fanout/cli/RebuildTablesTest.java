@@ -2,9 +2,11 @@
 package dev.fanout.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
+import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -40,8 +42,10 @@ class RebuildTablesTest {
                 .doesNotContain("empty");
         assertThat(application.fanout.rebuilds().latest("revenue")).isEmpty();
 
-        assertThat(run("rebuild", "revenue", "--yes").exits(0).out())
-                .contains("table sale had 3 rows, and the rebuild gave it 2");
+        Run rebuilt = run("rebuild", "revenue", "--yes").exits(0);
+        assertThat(rebuilt.out()).contains("table sale had 3 rows, and the rebuild gave it 2");
+        assertThat(rebuilt.err()).contains("revenue has switched to the rebuilt data");
+        assertThat(rebuilt.err().strip().lines().toList()).last().asString().contains("has ended");
         assertThat(database.column(IDS)).containsExactly("1", "2");
         JsonNode report = run("rebuild", "revenue", "--follow", "--json").json();
         assertThat(report.get("form").asString()).isEqualTo("beside");
@@ -79,6 +83,35 @@ class RebuildTablesTest {
         assertThat(run("rebuild", "revenue", "--in-place", "--yes").exits(0).err())
                 .contains("empty the table sale, so that readers miss rows");
         assertThat(database.column(IDS)).containsExactly("1", "2");
+    }
+
+    @Test
+    void a_rebuild_shows_in_the_status_and_can_start_again_right_after_a_cancel() {
+        database.execute("insert into sale select 'other ' || generate_series(1, 8)");
+        assertThat(run("rebuild", "revenue", "--yes").out()).contains("Rebuild of revenue: switch blocked after");
+        assertThat(run("status").out()).contains("Rebuild of revenue: filling, 2 of 2 events read");
+
+        run("rebuild", "--cancel", "revenue", "--yes").exits(0);
+        database.execute("delete from sale where id like 'other%'");
+
+        assertThat(run("rebuild", "revenue", "--yes").exits(0).out()).contains("Rebuild of revenue: done");
+        assertThat(run("status").out()).doesNotContain("Rebuild of");
+    }
+
+    @Test
+    void following_a_failing_rebuild_shows_its_cause_and_remedy() {
+        application.refusesCopies = true;
+        run("rebuild", "revenue", "--yes", "--no-wait").exits(0);
+        await().atMost(Duration.ofSeconds(30))
+                .until(() -> application.fanout.status().problems().stream()
+                        .anyMatch(problem -> problem.kind().equals("rebuild_failing")));
+
+        Run followed = run("rebuild", "revenue", "--follow", "--timeout", "1s").exits(Exit.STILL_RUNNING.code());
+
+        assertThat(followed.err()).contains("the rebuild of revenue is failing", "refused", "rebuild --cancel revenue");
+        assertThat(followed.out())
+                .contains("Rebuild of revenue: failing after", "refused", "rebuild --cancel revenue")
+                .doesNotContain("--follow");
     }
 
     private Run run(String... arguments) {

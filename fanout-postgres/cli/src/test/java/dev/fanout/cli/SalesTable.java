@@ -33,6 +33,9 @@ final class SalesTable
 
     final Fanout<Connection> fanout;
 
+    /** Fails every call that fills the copies. */
+    volatile boolean refusesCopies;
+
     SalesTable(TestDatabase database) throws Exception {
         database.reset();
         database.execute("drop table if exists sale cascade; create table sale (id text primary key)");
@@ -78,6 +81,9 @@ final class SalesTable
         Optional<TableCopies.Copy> copy = copies().open("revenue", generation, tables());
         return (event, tx) -> {
             if (copy.isPresent()) {
+                if (refusesCopies) {
+                    throw new IllegalStateException("refused");
+                }
                 copy.get().enter(tx);
             }
             return apply(event, tx);

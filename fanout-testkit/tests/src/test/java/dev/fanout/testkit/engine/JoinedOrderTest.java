@@ -200,7 +200,9 @@ class JoinedOrderTest extends VirtualScene {
         fail("p1", new IllegalStateException("a bug"));
         send("acme", "p1", "o1");
         time.pass(MINUTE);
-        assertThat(warnings().get(0).remedy()).contains("fanout rebuild values", "joins(false)");
+        assertThat(warnings().get(0).remedy())
+                .startsWith("Run `fanout rebuild values`")
+                .contains("joins(false)");
         fanout.close();
 
         start(declared("false"));

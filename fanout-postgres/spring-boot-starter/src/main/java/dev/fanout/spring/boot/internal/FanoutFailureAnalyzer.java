@@ -65,7 +65,9 @@ final class FanoutFailureAnalyzer implements FailureAnalyzer {
 
     /** The last clause of a refusal is usually its remedy. A refusal with a cause ends with the cause's message instead. */
     private static FailureAnalysis refusal(StartRefusedException refused) {
-        String message = String.valueOf(refused.getMessage());
+        // A quoted database error has escaped line breaks before its details, and can end with a full stop.
+        String message =
+                String.valueOf(refused.getMessage()).replaceAll("\\\\n +", ". ").replaceAll("(?<!\\.)\\.\\. ", ". ");
         String[] properties = message.split(", or in Spring Boot set `", 2);
         if (properties.length == 2) {
             return new FailureAnalysis(
@@ -79,6 +81,7 @@ final class FanoutFailureAnalyzer implements FailureAnalyzer {
         String action = end < 0 || refused.getCause() != null
                 ? "Correct the configuration or the database as described above."
                 : StringUtils.capitalize(message.substring(end + 2));
-        return new FailureAnalysis("fanout cannot start: " + message, action, refused);
+        return new FailureAnalysis(
+                message.startsWith("fanout cannot ") ? message : "fanout cannot start: " + message, action, refused);
     }
 }
