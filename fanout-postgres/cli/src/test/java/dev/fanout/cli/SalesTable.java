@@ -33,7 +33,7 @@ final class SalesTable
 
     final Fanout<Connection> fanout;
 
-    /** Fails every call that fills the copies. */
+    /** Fails to open a new generation, as a release with other tables does. */
     volatile boolean refusesCopies;
 
     SalesTable(TestDatabase database) throws Exception {
@@ -78,12 +78,12 @@ final class SalesTable
 
     @Override
     public TransactionalProjection<Connection> open(int generation) {
+        if (refusesCopies && generation > 0) {
+            throw new IllegalStateException("refused");
+        }
         Optional<TableCopies.Copy> copy = copies().open("revenue", generation, tables());
         return (event, tx) -> {
             if (copy.isPresent()) {
-                if (refusesCopies) {
-                    throw new IllegalStateException("refused");
-                }
                 copy.get().enter(tx);
             }
             return apply(event, tx);
