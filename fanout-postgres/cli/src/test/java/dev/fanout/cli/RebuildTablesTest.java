@@ -103,7 +103,7 @@ class RebuildTablesTest {
         application.refusesCopies = true;
         run("rebuild", "revenue", "--yes", "--no-wait").exits(0);
         await().atMost(Duration.ofSeconds(30))
-                .until(() -> application.fanout.status().problems().stream()
+                .until(() -> application.fanout.inspect().problems(application.fanout.status()).stream()
                         .anyMatch(problem -> problem.kind().equals("rebuild_failing")));
 
         Run followed = run("rebuild", "revenue", "--follow", "--timeout", "1s").exits(Exit.STILL_RUNNING.code());
