@@ -6,6 +6,7 @@ import dev.fanout.Children;
 import dev.fanout.EntityRef;
 import dev.fanout.Inventory;
 import dev.fanout.ParkedEntity;
+import dev.fanout.StreamSpec;
 import dev.fanout.UnknownChildException;
 import dev.fanout.Verified;
 import dev.fanout.internal.audit.AuditDefinition;
@@ -17,6 +18,7 @@ import dev.fanout.internal.runtime.ArgumentChecks;
 import dev.fanout.internal.store.Attachments;
 import dev.fanout.internal.store.Attachments.Stored;
 import dev.fanout.internal.store.DeclarationChanges;
+import dev.fanout.internal.store.Inclusions;
 import dev.fanout.internal.store.Layout;
 import dev.fanout.internal.store.Layout.Attachment;
 import dev.fanout.internal.store.Parked;
@@ -75,7 +77,7 @@ public final class DefaultChildren<T> implements Children<T>, ParkedOperations {
     public boolean attach(ChildSpec<T> spec) {
         ChildSpec<T> child = beforeAttach.apply(Objects.requireNonNull(spec, "child"));
         EngineBuilder.checkComplete(child);
-        ChildValidator.check(child, engine.engineConfig().streams());
+        ChildValidator.check(child, streamsFor(child));
         StreamTreeValidator.check(Stream.concat(
                         engine.services().childRegistry().all().stream()
                                 .filter(known -> !known.name().equals(child.name())
@@ -100,6 +102,14 @@ public final class DefaultChildren<T> implements Children<T>, ParkedOperations {
         engine.services().childRegistry().put(child);
         engine.changed();
         return attached;
+    }
+
+    /** Returns the declared streams, and the one to which this node has followed a moved handler. */
+    private List<StreamSpec> streamsFor(ChildSpec<T> child) {
+        Stream<StreamSpec> followed = engine.services().childRegistry().find(child.name()).stream()
+                .map(known -> StreamSpec.named(String.valueOf(known.stream())))
+                .filter(stream -> Inclusions.isOwn(stream.name()));
+        return Stream.concat(engine.engineConfig().streams().stream(), followed).toList();
     }
 
     @Override

@@ -130,8 +130,8 @@ public final class OutdatedRoutes {
                 lacks(own, entityTypes)
                         + ", which another process appended only to other streams. A rebuild does not replay them",
                 "If a child needs them, "
-                        + RemedyText.including(store, own, others)
-                        + ". Then rebuild the child, unless you replace it. Afterwards, or at once if the process selects"
+                        + RemedyText.including(store, own, others, "Then rebuild the child")
+                        + ". Afterwards, or at once if the process selects"
                         + " its streams on purpose, run `fanout resolve events_not_routed " + stream + "`.");
     }
 }

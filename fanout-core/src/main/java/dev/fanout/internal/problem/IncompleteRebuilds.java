@@ -16,12 +16,15 @@ public final class IncompleteRebuilds {
 
     public static final String KIND = ProblemKind.REBUILD_INCOMPLETE.id();
 
+    /** The remedy's last step, without its full stop. */
+    public static final String REBUILD = "After the rollout, run `fanout rebuild " + RemedyTemplate.CHILD + "`";
+
     /**
      * What the child's history can supply, which decides the remedy.
      *
      * @param pruned whether events are gone, so that only an import helps
      * @param window the advice to end a history window, which refuses a rebuild; empty if there is none
-     * @param inclusion a clause that gets the events of other streams; empty if there are none
+     * @param inclusion the steps that get the events of other streams, with any rebuild; empty if there are none
      */
     public record Supply(boolean pruned, String window, String inclusion) {
 
@@ -58,13 +61,10 @@ public final class IncompleteRebuilds {
             return "A rebuild alone cannot supply the missing events. Import your current rows under a new event type, as the"
                     + " recipe \"Add a read model later\" shows. Then run " + resolve + ".";
         }
-        String rebuild = (supply.window().isEmpty() ? "" : supply.window() + " ")
-                + "After the rollout, run `fanout rebuild " + RemedyTemplate.CHILD + "`";
-        if (supply.inclusion().isEmpty()) {
-            return rebuild + ".";
-        }
-        return "First " + supply.inclusion() + ". " + rebuild
-                + ", unless you replace the child. If no release needs the" + " events, run " + resolve + " instead.";
+        return (supply.window().isEmpty() ? "" : supply.window() + " ")
+                + (supply.inclusion().isEmpty()
+                        ? REBUILD + "."
+                        : "To get the events, " + supply.inclusion() + ". To do without, run " + resolve + ".");
     }
 
     /** Ends the report of a generation that was emptied or dropped. */

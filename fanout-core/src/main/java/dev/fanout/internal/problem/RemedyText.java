@@ -38,8 +38,13 @@ public final class RemedyText {
         return prefix + (name.matches("[\\w-]+") ? "." + name : "[" + name.replace(":", "\\:") + "]");
     }
 
-    /** Returns a clause that says how a stream's children get the events of others, in a way that {@link InclusionRules} accepts. */
-    public static String including(Storage<?> store, Layout.Stream own, List<String> others) {
+    /**
+     * Says how a stream's children get the events of others, in a way that {@link InclusionRules} accepts. The text starts within a
+     * sentence, and lacks the last full stop.
+     *
+     * @param rebuild the sentences that follow, unless the child must be replaced
+     */
+    public static String including(Storage<?> store, Layout.Stream own, List<String> others, String rebuild) {
         Layout layout = store.leases().survey().layout();
         Map<Integer, List<Integer>> sources = Inclusions.sources(store);
         List<Layout.Stream> all = layout.streams().stream()
@@ -53,26 +58,25 @@ public final class RemedyText {
                         .anyMatch(one ->
                                 one.lane() != own.lane() || layout.feeding(one).isPresent())) {
             return "import the current state of the entities of the streams " + others + " into stream '" + own.name()
-                    + "', which cannot include them";
+                    + "', which cannot include them. " + rebuild;
         }
         // The starter names a default stream after an entity type, and may have to include it for a later handler.
         boolean mustStaySource = own.entityTypes().contains(own.name())
                 || sources.values().stream().anyMatch(included -> included.contains(own.no()));
         if (sources.containsKey(own.no()) || (hosts.isEmpty() && !mustStaySource)) {
-            return including(own.name(), others);
+            return including(own.name(), others) + ". " + rebuild;
         }
         List<String> names = all.stream()
                 .filter(one -> !hosts.contains(one))
                 .map(Layout.Stream::name)
                 .sorted()
                 .toList();
-        return (hosts.isEmpty()
-                        ? "declare a new stream with `including(\"" + String.join("\", \"", names)
-                                + "\")` (the Spring Boot"
-                                + " starter does that for a new @FanoutHandler that names no stream)"
+        return "give the child a new name, fromHistory and an empty store, but no renamedFrom, and detach the old name."
+                + " Unless it is a @FanoutHandler without stream, "
+                + (hosts.isEmpty()
+                        ? "declare a new stream with `including(\"" + String.join("\", \"", names) + "\")`"
                         : including(hosts.get(0).name(), names))
-                + ", replace the child with one that reads that stream and has a new name, fromHistory and an empty"
-                + " store, but no renamedFrom, and detach the old child";
+                + ", and let it read that";
     }
 
     /** Returns a clause that tells the user to let a stream include others. */

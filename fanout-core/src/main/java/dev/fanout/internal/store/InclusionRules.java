@@ -26,8 +26,7 @@ public record InclusionRules(Layout layout, Map<Integer, List<Integer>> sources)
     /** Returns the moves that a declaration asks for. */
     public static List<Move> moves(Layout layout, Declaration declaration) {
         return declaration.children().stream()
-                .filter(child -> Inclusions.isOwn(child.stream())
-                        && layout.stream(child.stream()).isEmpty())
+                .filter(child -> Inclusions.isOwn(child.stream()) && isVacant(layout, child.stream()))
                 .flatMap(child -> layout
                         .attachment(child.name())
                         .or(() -> Optional.ofNullable(child.renamedFrom()).flatMap(layout::attachment))
@@ -38,6 +37,15 @@ public record InclusionRules(Layout layout, Map<Integer, List<Integer>> sources)
                         .anyMatch(own -> own.name().equals(move.own())
                                 && own.included().containsAll(sourcesAfterMove(layout, move.former()))))
                 .toList();
+    }
+
+    /** Returns whether a stream is new, or has only settings: no entity type, source, parent or child. */
+    public static boolean isVacant(Layout layout, String name) {
+        return layout.stream(name).stream()
+                .allMatch(stream -> stream.entityTypes().isEmpty()
+                        && layout.sources(stream).isEmpty()
+                        && layout.feeding(stream).isEmpty()
+                        && layout.attachments().stream().noneMatch(child -> child.stream() == stream.no()));
     }
 
     /** Returns what a stream must include to continue another: that one, or its sources if it has only their events. */

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * take effect in a transaction that fences the lane's relay, and notes the highest sequence number as the <em>boundary</em>. The
  * log lacks events up to it, so a rebuild starts only behind them. {@code docs/models/inclusion.py} checks every interleaving.
  *
- * <p>Opening a store <em>moves</em> a child to its {@linkplain #OWN own stream}, if that is new and includes what the child has
+ * <p>Opening a store <em>moves</em> a child to its {@linkplain #OWN own stream}, if that is unused and includes what the child has
  * read so far. The move fences the relay, and copies the unread records at the same positions, so that cursors, gates and parked
  * events stay valid. It does not fence the child's owner, which would then repeat its last calls. That owner may read on in the
  * former log, whose later positions hold other events. So the next owner {@linkplain #rewindMoved rewinds} once.

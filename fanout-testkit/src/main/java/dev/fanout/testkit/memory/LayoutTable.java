@@ -116,8 +116,9 @@ final class LayoutTable {
 
     /** Stores a stream with the settings of a child's present one, and lets the child and its generations read it. */
     Stream move(String child, Stream former, String name) {
+        Stream known = streams.get(name);
         Stream own = new Stream(
-                Math.toIntExact(streamNumbers.next()),
+                known == null ? Math.toIntExact(streamNumbers.next()) : known.no(),
                 name,
                 Set.of(),
                 former.partitions(),

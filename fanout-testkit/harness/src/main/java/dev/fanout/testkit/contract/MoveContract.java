@@ -69,6 +69,21 @@ abstract class MoveContract<T> extends RebuildFixture<T> {
     }
 
     @Test
+    void a_child_moves_to_a_stream_that_had_only_settings() throws Exception {
+        publishThree();
+        StreamSpec early = StreamSpec.named(OWN.name());
+        int no = move(early, StoreRecords.child("search", "assets", "SELF_GATED", true, "00000000000000b1")).stream();
+        assertThat(no).isEqualTo(assets(0).stream());
+        Layout.Stream vacant =
+                store.leases().survey().layout().stream(OWN.name()).orElseThrow();
+
+        Attachment moved = move(OWN, MOVED);
+
+        assertThat(moved.stream()).isEqualTo(vacant.no());
+        assertThat(log(moved)).hasSize(3);
+    }
+
+    @Test
     void the_next_owner_rewinds_once_and_what_was_parked_since_loses_its_position() throws Exception {
         publishThree();
         Lease former = take("child/search/0");

@@ -3,14 +3,20 @@ package dev.fanout.spring.boot.internal.handlers;
 
 import dev.fanout.Children;
 import dev.fanout.FanoutException;
+import dev.fanout.HistoryPolicy;
 import dev.fanout.Inspector;
+import dev.fanout.Rebuilds;
 import dev.fanout.Status.Problem;
 import dev.fanout.internal.problem.ProblemKind;
 import dev.fanout.internal.problem.RemedyText;
+import dev.fanout.internal.store.Inclusions;
 import dev.fanout.spring.boot.internal.StatusWarnings;
 import java.util.Comparator;
+import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -26,10 +32,41 @@ final class UnusedStreams {
     private UnusedStreams() {}
 
     static void check(String stream, Inspector inspector, StatusWarnings warnings) {
+        report(stream, () -> find(stream, inspector), warnings);
+    }
+
+    /** Reports a window on a handler's own stream that prunes nothing, because an event stays while any of its streams keeps it. */
+    static void checkWindow(String own, List<String> sources, Rebuilds<?> rebuilds, StatusWarnings warnings) {
+        report(own, () -> findWindow(own, sources, rebuilds), warnings);
+    }
+
+    private static Optional<Problem> findWindow(String own, List<String> sources, Rebuilds<?> rebuilds) {
+        HistoryPolicy all = HistoryPolicy.all();
+        List<String> keeping = sources.stream()
+                .filter(source -> rebuilds.historyPolicy(source).orElse(all).equals(all))
+                .sorted()
+                .toList();
+        return keeping.isEmpty()
+                        || rebuilds.historyPolicy(own)
+                                .flatMap(HistoryPolicy::window)
+                                .isEmpty()
+                ? Optional.empty()
+                : Optional.of(ProblemKind.UNUSED_STREAM.problem(
+                        own,
+                        prefix(own) + ".history prunes no event of the streams " + keeping
+                                + ", which keep their whole history",
+                        "Set the window in "
+                                + keeping.stream()
+                                        .map(source -> prefix(source) + ".history")
+                                        .collect(Collectors.joining(" and "))
+                                + "."));
+    }
+
+    private static void report(String stream, Supplier<Optional<Problem>> finder, StatusWarnings warnings) {
         try {
-            find(stream, inspector).ifPresent(problem -> {
+            finder.get().ifPresent(problem -> {
                 LOG.warn("{}. {}", problem.cause(), problem.remedy());
-                warnings.add(problem, () -> find(stream, inspector).isPresent());
+                warnings.add(problem, () -> finder.get().isPresent());
             });
         } catch (FanoutException unavailable) {
             LOG.debug("stream '{}' cannot be checked", stream, unavailable);
@@ -54,7 +91,10 @@ final class UnusedStreams {
                 name,
                 "the properties under " + prefix(name) + " have no effect, because no entity type is routed to stream '"
                         + name + "', and no handler reads it",
-                remedy + prefix(name) + ".entities. Ignore this if your appends name the stream with publish(..)."));
+                Inclusions.isOwn(name)
+                        ? "They apply once the handler of that name needs several streams. Remove them unless a release will do that."
+                        : remedy + prefix(name)
+                                + ".entities. Ignore this if your appends name the stream with publish(..)."));
     }
 
     private static boolean isUsed(Inspector.Stream stream, Inspector.Topology topology) {

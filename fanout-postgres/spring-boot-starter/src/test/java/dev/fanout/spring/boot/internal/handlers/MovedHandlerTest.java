@@ -9,6 +9,7 @@ import dev.fanout.Event;
 import dev.fanout.Inspector;
 import dev.fanout.Outcome;
 import dev.fanout.Projection;
+import dev.fanout.Status.Problem;
 import dev.fanout.spring.boot.FanoutHandler;
 import dev.fanout.spring.boot.FanoutProjection;
 import dev.fanout.spring.boot.OnReset;
@@ -27,11 +28,14 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
+import javax.sql.DataSource;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.transaction.annotation.Transactional;
 
 /** Lets handlers gain entity types while other readers and replicas of the earlier release run. */
 @FanoutTest
@@ -61,10 +65,44 @@ class MovedHandlerTest {
         }
     }
 
+    static class FromBeginning {
+        @FanoutHandler(value = "report", fromBeginning = true)
+        void on(Customer customer) {}
+    }
+
+    static class FromHistory {
+        @FanoutHandler(value = "report", fromHistory = true)
+        void on(Customer customer) {
+            HANDLED.add(customer.id());
+        }
+    }
+
+    static class Joining {
+        @FanoutHandler(value = "report", joins = "true")
+        @Transactional
+        public void on(Customer customer) {}
+
+        @FanoutHandler("report")
+        @Transactional
+        public void on(Order order) {}
+    }
+
     static class Reset {
         @OnReset("report")
         void reset() {
             HANDLED.clear();
+        }
+    }
+
+    static class Replacement {
+        @FanoutHandler(value = "report-2", fromHistory = true, concurrency = "1")
+        void on(Order order) {
+            HANDLED.add(order.id());
+        }
+
+        @FanoutHandler("report-2")
+        void on(Customer customer) {
+            HANDLED.add(customer.id());
         }
     }
 
@@ -260,6 +298,152 @@ class MovedHandlerTest {
         assertThat(rolledBack.fanout().children().attach("report")).isTrue();
         publish(rolledBack, new Customer("c1"));
         assertThat(HANDLED).containsExactly("o1", "c1");
+    }
+
+    @Test
+    @Tag("core")
+    void the_next_owner_delivers_what_the_former_one_passed_in_the_former_log() {
+        Service old = start(OfOrders.class);
+        publish(old, new Order("o1"));
+        old.fanout().children().pause("report");
+        services.stop(old);
+        Service shop = start(OfOrders.class, OfCustomers.class, Confirm.class);
+        shop.publish(List.of(new Customer("c1")));
+        shop.publish(List.of(new Order("o2")));
+        eventually().until(() -> shop.received(Confirm.class).size() == 1);
+
+        // The checkpoint of a former owner that reads on. Position 1 holds o2 in its log, but c1 in the new one.
+        int advanced = new JdbcTemplate(shop.context().getBean(DataSource.class))
+                .update("update fanout.cursor set position = 2 where position = 1"
+                        + " and attachment = (select no from fanout.attachment where child = 'report')");
+        shop.fanout().children().resume("report");
+        publish(shop);
+
+        assertThat(advanced).isPositive();
+        assertThat(HANDLED).startsWith("o1", "c1");
+    }
+
+    @Test
+    @Tag("long")
+    void a_node_that_follows_a_moved_handler_attaches_it_again() {
+        Service old = start(OfOrders.class);
+        services.stop(start(OfOrders.class, OfCustomers.class));
+        publish(old, new Order("o1"));
+        old.fanout().children().detach("report");
+
+        assertThat(old.fanout().children().attach("report")).isTrue();
+
+        publish(old, new Order("o2"));
+        assertThat(HANDLED).containsExactly("o1", "o2");
+        assertThat(streamOfHandler(old)).isEqualTo(OWN);
+    }
+
+    @Test
+    @Tag("long")
+    void a_window_on_the_own_stream_names_the_sources_that_keep_everything() {
+        Service shop = services.start(
+                "shop",
+                List.of(OfOrders.class, OfCustomers.class),
+                "fanout.streams." + OWN + ".history=30d",
+                "fanout.streams.order.history=30d");
+
+        eventually()
+                .untilAsserted(() -> assertThat(shop.problems())
+                        .extracting(Problem::remedy)
+                        .containsExactly("Set the window in fanout.streams.customer.history."));
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    @Tag("long")
+    void a_new_handler_gets_the_partitions_of_its_first_source_unless_it_joins(boolean joins) {
+        List<Class<?>> beans = joins ? List.of(Joining.class) : List.of(OfOrders.class, OfCustomers.class);
+
+        Service shop = services.start("shop", beans, "fanout.streams.customer.partitions=4");
+
+        assertThat(ownStream(shop).partitions()).isEqualTo(joins ? 1 : 4);
+    }
+
+    @Test
+    @Tag("long")
+    void a_new_handler_from_the_beginning_of_existing_streams_is_refused_with_a_remedy_that_works() {
+        Service old = start(Greet.class, Confirm.class);
+        publish(old, new Customer("c1"), new Order("o1"));
+        services.stop(old);
+
+        assertThatThrownBy(() -> start(OfOrders.class, FromBeginning.class))
+                .hasStackTraceContaining("replace it with fromHistory");
+
+        start(OfOrders.class, FromHistory.class);
+        eventually().untilAsserted(() -> assertThat(HANDLED).containsExactly("c1", "o1"));
+    }
+
+    @Test
+    @Tag("long")
+    void a_handler_from_the_beginning_starts_and_restarts_on_a_new_database() {
+        services.stop(start(OfOrders.class, FromBeginning.class));
+
+        publish(start(OfOrders.class, FromBeginning.class), new Order("o1"));
+
+        assertThat(HANDLED).containsExactly("o1");
+    }
+
+    @Test
+    @Tag("long")
+    void properties_that_precede_the_move_apply_to_the_own_stream() {
+        String[] properties = {"fanout.streams." + OWN + ".retention=3d", "fanout.streams.order.partitions=2"};
+        Service old = services.start("shop", List.of(OfOrders.class), properties);
+        publish(old, new Order("o1"));
+        eventually()
+                .untilAsserted(() -> assertThat(old.problems())
+                        .anyMatch(problem -> problem.remedy().startsWith("They apply once the handler")));
+
+        Service shop = services.start("shop", List.of(OfOrders.class, OfCustomers.class), properties);
+        services.stop(old);
+        publish(shop, new Customer("c1"));
+        services.stop(shop);
+        Service rolledBack = services.start("shop", List.of(OfOrders.class), properties);
+        publish(rolledBack, new Order("o2"));
+
+        assertThat(HANDLED).containsExactly("o1", "c1", "o2");
+        assertThat(streamOfHandler(rolledBack)).isEqualTo(OWN);
+        assertThat(ownStream(rolledBack).retention()).isEqualTo(Duration.ofDays(3));
+        assertThat(ownStream(rolledBack).partitions()).isEqualTo(2);
+    }
+
+    @Test
+    @Tag("long")
+    void a_read_model_on_a_widened_stream_gets_one_remedy_that_works() {
+        Service old = start(Greet.class, OfOrders.class, Reset.class);
+        publish(old, new Customer("c1"), new Order("o1"));
+        services.stop(old);
+        List<Class<?>> beans = List.of(OfOrders.class, OfCustomers.class, Reset.class);
+        services.stop(services.start("shop", beans, "fanout.streams.order.entities=customer,order"));
+        Service wide = services.start("shop", beans);
+        eventually()
+                .untilAsserted(() -> assertThat(wide.problems())
+                        .filteredOn(problem -> problem.kind().equals("rebuild_incomplete"))
+                        .singleElement()
+                        .satisfies(problem -> assertThat(problem.remedy())
+                                .contains("a new name, fromHistory and an empty store")
+                                .doesNotContain("fanout rebuild")));
+        services.stop(wide);
+        HANDLED.clear();
+
+        Service shop = start(Replacement.class);
+        shop.fanout().children().detach("report");
+
+        eventually().untilAsserted(() -> assertThat(HANDLED).containsExactly("c1", "o1"));
+        eventually()
+                .untilAsserted(() -> assertThat(shop.problems())
+                        .noneMatch(problem -> problem.kind().equals("rebuild_incomplete")));
+    }
+
+    private static Inspector.Stream ownStream(Service service) {
+        return service.fanout().inspect().topology().streams().stream()
+                .filter(stream -> stream.name().equals(OWN))
+                .findFirst()
+                .orElseThrow();
     }
 
     private Service start(Class<?>... beans) {
