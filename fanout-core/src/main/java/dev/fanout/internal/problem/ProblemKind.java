@@ -110,7 +110,7 @@ public enum ProblemKind {
             Remedy: Add one with `@OnEvent` or `on(..)`. Then rebuild, or delete the data yourself."""),
     UNUSED_STREAM(Rule.ADVICE, """
             Properties such as `fanout.streams.orders.history` have no effect, because that stream has no entity type,
-            child or record. The starter names a default stream after its entity type, such as `order`.
+            child or record. The starter names a default stream after its entity type, such as `order`. A window on a handler's own stream has no effect while an included stream keeps everything.
             Remedy: Use the name that the problem suggests, or set the stream's `entities`."""),
     HIBERNATE_CACHE(Rule.ADVICE, """
             A [loader](documents.md#a-loader-in-spring-boot) reads Hibernate's second-level cache, so its documents can be
@@ -177,8 +177,8 @@ public enum ProblemKind {
     REBUILD_INCOMPLETE(Rule.RUNTIME_WARNING, """
             A store may lack [pruned data](history.md#rebuild-after-latest), events that went to other streams, or
             events from before a read model or a `fromHistory` child accepted them. The subject is `CHILD`, or `CHILD@N` for a later generation.
-            Remedy: After the rollout, run `fanout rebuild CHILD`. First [include any other streams](../recipes/add-a-read-model.md) that it
-            names. If events were pruned, [import your current rows](../recipes/add-a-read-model.md#if-the-history-is-pruned) instead, and
+            Remedy: After the rollout, run `fanout rebuild CHILD`. For other streams, [follow the printed remedy](../recipes/add-a-read-model.md).
+            If events were pruned, [import your current rows](../recipes/add-a-read-model.md#if-the-history-is-pruned) instead, and
             run `fanout resolve rebuild_incomplete CHILD`. If no release needs the events, even after a rollback, only resolve it."""),
     SWITCH_BLOCKED(Rule.RUNTIME_WARNING, """
             The old generation keeps serving, because a blue/green switch would lose events or their effects.
