@@ -133,7 +133,8 @@ public final class KafkaProjectionRunner implements AutoCloseable {
      * Describes what keeps this process from making progress, for a health check: a blocked partition, a missing or
      * refused topic, an unreachable broker, a group that cannot be joined, an open transaction, or a failing consumer.
      * The runner checks the brokers every 5 seconds, and waits 10 seconds for their answer. Records that Kafka deleted
-     * before the group read them stay in the list until the runner is closed.
+     * before the group read them stay in the list until the runner is closed. So does a start without a committed offset
+     * on a partition whose first records are deleted: the group is new, or Kafka has expired its offsets.
      *
      * @return one line for each problem, or one if the runner is not running; otherwise empty
      */

@@ -94,12 +94,13 @@ final class PartitionWorker {
     private boolean overdue;
     private long callStartNanos;
     private long ownedUntilNanos = System.nanoTime();
+    private long fetchedTo = -1;
+    private @Nullable OffsetAndMetadata acknowledged;
 
     private boolean takesBatches = true;
     private int batchLimit;
     private String loggedState = "";
     private boolean loggedSkip;
-    private volatile @Nullable OffsetAndMetadata finished;
     private volatile @Nullable String problem;
 
     private PartitionWorker(TopicPartition partition, Context context) {
@@ -123,8 +124,14 @@ final class PartitionWorker {
             entry.done = deletions.isFollowUp(record.headers());
             buffer.add(entry);
             bufferedBytes += entry.bytes;
+            fetchedTo = record.offset() + 1;
         }
         notifyAll();
+    }
+
+    /** Sets the consumer's position. Every record before it MUST have been added. */
+    synchronized void fetchedTo(long offset) {
+        fetchedTo = offset;
     }
 
     /** Allows calls to start until a time, before which the group cannot give the partition to another member. */
@@ -137,24 +144,23 @@ final class PartitionWorker {
         return !stopped && System.nanoTime() - ownedUntilNanos < 0;
     }
 
-    /** The offset of the first unacknowledged record. MUST NOT be called before {@link #add}. */
-    synchronized OffsetAndMetadata resumeOffset() {
-        OffsetAndMetadata known = finished;
-        return known != null
-                ? known
-                : new OffsetAndMetadata(buffer.element().record.offset());
-    }
-
     /** Whether the buffer holds two batches: the running one and the next. */
     synchronized boolean isFull() {
         return buffer.size() >= 2L * settings.slabRecords()
                 || (buffer.size() > 1 && bufferedBytes >= 2L * settings.slabBytes());
     }
 
-    /** The offset to commit, or null before the first acknowledgement. */
-    @Nullable
-    OffsetAndMetadata finished() {
-        return finished;
+    /**
+     * Returns the offset to commit, or null while the position is unknown. It passes transaction markers and aborted
+     * records, which would otherwise count as lag, and as a loss once retention has deleted them.
+     */
+    synchronized @Nullable OffsetAndMetadata finished() {
+        long next = buffer.isEmpty() ? fetchedTo : buffer.element().record.offset();
+        if (acknowledged != null && acknowledged.offset() == next) {
+            return acknowledged;
+        }
+        // Without a leader epoch: with that of an earlier record, the next consumer could take the log for truncated.
+        return next < 0 ? null : new OffsetAndMetadata(next);
     }
 
     @Nullable
@@ -492,7 +498,7 @@ final class PartitionWorker {
             bufferedBytes -= last.bytes;
         }
         if (last != null) {
-            finished = new OffsetAndMetadata(last.record.offset() + 1, last.record.leaderEpoch(), "");
+            acknowledged = new OffsetAndMetadata(last.record.offset() + 1, last.record.leaderEpoch(), "");
         }
         return last != null;
     }

@@ -26,6 +26,7 @@ import org.apache.kafka.clients.consumer.OffsetOutOfRangeException;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.RebalanceInProgressException;
+import org.apache.kafka.common.errors.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -79,6 +80,9 @@ final class PollLoop implements ConsumerRebalanceListener {
     private final Map<TopicPartition, PartitionWorker> workers = new ConcurrentHashMap<>();
     private final Map<TopicPartition, OffsetAndMetadata> committed = new HashMap<>();
     private final Map<TopicPartition, String> losses = new ConcurrentHashMap<>();
+
+    /** The partitions without a committed offset. They stay paused until the offset of their oldest record is known. */
+    private final Set<TopicPartition> withoutOffset = new HashSet<>();
 
     private Consumer<byte[], byte[]> consumer;
     private boolean committing;
@@ -180,19 +184,11 @@ final class PollLoop implements ConsumerRebalanceListener {
             if (omitted.retainAll(monitor.refusedTopics())) {
                 subscribeWithout(omitted);
             }
-            ConsumerRecords<byte[], byte[]> records = poll(timeout);
+            boolean received = poll(timeout);
             if (consumer.groupMetadata().generationId() > 0) {
                 lastMemberNanos = System.nanoTime();
             }
-            for (TopicPartition partition : records.partitions()) {
-                PartitionWorker worker = workers.computeIfAbsent(partition, key -> PartitionWorker.start(key, context));
-                if (stopped.getCount() == 0) {
-                    return; // stop() may have missed a new worker.
-                }
-                worker.ownedUntil(ownedUntilNanos);
-                worker.add(records.records(partition));
-            }
-            if (failures > 0 && (!records.isEmpty() || isPositioned())) {
+            if (failures > 0 && (received || isPositioned())) {
                 failures = 0;
                 consumerProblem = null;
                 LOG.info("The consumer of group {} works again", context.group());
@@ -211,29 +207,57 @@ final class PollLoop implements ConsumerRebalanceListener {
                 this);
     }
 
-    private ConsumerRecords<byte[], byte[]> poll(Duration timeout) {
+    /** Passes new records and positions to the workers, and returns whether there were records. */
+    private boolean poll(Duration timeout) {
         try {
-            return consumer.poll(timeout);
+            ConsumerRecords<byte[], byte[]> records = consumer.poll(timeout);
+            if (stopped.getCount() == 0) {
+                return false; // stop() may have missed a new worker.
+            }
+            for (TopicPartition partition : records.partitions()) {
+                Objects.requireNonNull(workers.get(partition)).add(records.records(partition));
+            }
+            workers.forEach(this::passPosition);
+            return !records.isEmpty();
         } catch (InvalidOffsetException invalid) {
             if (!source.resets()) {
                 throw invalid;
             }
-            if (invalid instanceof OffsetOutOfRangeException outOfRange) {
-                outOfRange.offsetOutOfRangePartitions().forEach(this::reportLoss);
-            }
             Set<TopicPartition> partitions = new HashSet<>(invalid.partitions());
             partitions.retainAll(consumer.assignment());
+            if (invalid instanceof OffsetOutOfRangeException outOfRange) {
+                outOfRange
+                        .offsetOutOfRangePartitions()
+                        .forEach((partition, offset) -> reportLoss(partition, "no longer has offset " + offset));
+            } else {
+                withoutOffset.addAll(partitions);
+            }
             if (!partitions.isEmpty()) { // An empty set would rewind every partition.
                 consumer.seekToBeginning(partitions);
             }
-            return ConsumerRecords.empty();
+            return false;
         }
     }
 
-    private void reportLoss(TopicPartition partition, long offset) {
+    private void passPosition(TopicPartition partition, PartitionWorker worker) {
+        long position;
+        try {
+            position = consumer.position(partition, Duration.ZERO);
+        } catch (TimeoutException notYetKnown) {
+            return; // Waiting for a partition without a leader would stop the others.
+        }
+        // Kafka expires the offsets of a group that is down for long, which then looks like a new group.
+        if (withoutOffset.remove(partition) && position > 0) {
+            reportLoss(partition, "has no offset of this group and no records before offset " + position);
+        }
+        worker.fetchedTo(position);
+    }
+
+    private void reportLoss(TopicPartition partition, String state) {
         String loss = "Group " + context.group() + " may have lost events: topic " + partition.topic() + ", partition "
-                + partition.partition() + " no longer has offset " + offset + ", and the group continues at its oldest"
-                + " record. Rebuild the child that publishes to the topic, then restart this runner";
+                + partition.partition() + " " + state
+                + ", and the group continues at its oldest record. Unless the store"
+                + " has the deleted events, rebuild the handler that publishes to the topic. Then restart this runner";
         losses.put(partition, loss);
         LOG.warn("{}", loss);
     }
@@ -249,7 +273,8 @@ final class PollLoop implements ConsumerRebalanceListener {
     private boolean pauseFullPartitions() {
         List<TopicPartition> full = new ArrayList<>();
         List<TopicPartition> free = new ArrayList<>();
-        workers.forEach((partition, worker) -> (worker.isFull() ? full : free).add(partition));
+        workers.forEach((partition, worker) ->
+                (worker.isFull() || withoutOffset.contains(partition) ? full : free).add(partition));
         consumer.pause(full);
         consumer.resume(free);
         return workers.values().stream().anyMatch(worker -> worker.isFull() && worker.problem() == null);
@@ -259,10 +284,11 @@ final class PollLoop implements ConsumerRebalanceListener {
         if (committing || System.nanoTime() - nextCommitNanos < 0) {
             return;
         }
-        Map<TopicPartition, OffsetAndMetadata> offsets = uncommitted(workers);
+        Map<TopicPartition, OffsetAndMetadata> offsets = uncommitted();
         long sentAt = System.nanoTime();
         if (offsets.isEmpty() && ownedUntilNanos - sentAt < source.leaseNanos() / 2) {
-            workers.forEach((partition, worker) -> offsets.put(partition, worker.resumeOffset()));
+            offsets.putAll(committed);
+            offsets.keySet().retainAll(workers.keySet());
         }
         if (offsets.isEmpty()) {
             commitProblem = null;
@@ -289,11 +315,12 @@ final class PollLoop implements ConsumerRebalanceListener {
         workers.values().forEach(worker -> worker.ownedUntil(ownedUntilNanos));
     }
 
-    private Map<TopicPartition, OffsetAndMetadata> uncommitted(Map<TopicPartition, PartitionWorker> of) {
+    private Map<TopicPartition, OffsetAndMetadata> uncommitted() {
         Map<TopicPartition, OffsetAndMetadata> offsets = new HashMap<>();
-        of.forEach((partition, worker) -> {
+        workers.forEach((partition, worker) -> {
             OffsetAndMetadata finished = worker.finished();
-            if (finished != null && !finished.equals(committed.get(partition))) {
+            OffsetAndMetadata known = committed.get(partition);
+            if (finished != null && (known == null || known.offset() != finished.offset())) {
                 offsets.put(partition, finished);
             }
         });
@@ -302,8 +329,13 @@ final class PollLoop implements ConsumerRebalanceListener {
 
     @Override
     public void onPartitionsAssigned(Collection<TopicPartition> partitions) {
-        partitions.forEach(committed::remove);
+        partitions.forEach(partition -> workers.computeIfAbsent(partition, key -> PartitionWorker.start(key, context)));
         wasMemberAt(System.nanoTime());
+        // Committing an unchanged position instead would drop the leader epoch, by which a consumer detects a truncated
+        // log.
+        partitions.forEach(committed::remove);
+        committed.putAll(consumer.committed(Set.copyOf(partitions), BROKER_TIMEOUT));
+        committed.values().removeIf(Objects::isNull);
     }
 
     @Override
@@ -312,7 +344,7 @@ final class PollLoop implements ConsumerRebalanceListener {
     }
 
     private void commitNow() {
-        Map<TopicPartition, OffsetAndMetadata> offsets = uncommitted(workers);
+        Map<TopicPartition, OffsetAndMetadata> offsets = uncommitted();
         try {
             if (!offsets.isEmpty()) {
                 consumer.commitSync(offsets, BROKER_TIMEOUT);
@@ -361,6 +393,7 @@ final class PollLoop implements ConsumerRebalanceListener {
             }
         } finally {
             partitions.forEach(workers::remove);
+            partitions.forEach(withoutOffset::remove);
         }
     }
 

@@ -84,6 +84,19 @@ class PartitionWorkerTest {
     }
 
     @Test
+    void the_offset_passes_transaction_markers_but_no_unacknowledged_record() {
+        start(event -> broken.get() ? count(Outcome.retry(Duration.ZERO)) : apply(event));
+        nextOffset = 3;
+        add(event("a", 1));
+        worker.fetchedTo(5);
+
+        until(() -> calls.get() > 1);
+        assertThat(offset()).isEqualTo(3);
+        broken.set(false);
+        until(() -> offset() == 5);
+    }
+
+    @Test
     void debezium_records_are_skipped_and_other_foreign_records_are_not() {
         start(this::apply);
         add(event("a", 1));
