@@ -175,9 +175,15 @@ class CompactedTopicTest {
 
             broker.remove(denial);
             apply(sink, DELETION);
+            assertThat(sink.storeProblems())
+                    .as("the topic still has the first key")
+                    .hasSize(1);
+
+            setPolicy(topic, "delete");
+            apply(sink, DELETION);
             assertThat(sink.storeProblems()).isEmpty();
         }
-        assertThat(values(topic)).containsExactly(NO_VALUE, PAYLOAD, PAYLOAD, NO_VALUE);
+        assertThat(values(topic)).containsExactly(NO_VALUE, PAYLOAD, PAYLOAD, NO_VALUE, PAYLOAD);
     }
 
     @Test
