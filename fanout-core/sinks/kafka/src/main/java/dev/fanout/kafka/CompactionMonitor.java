@@ -8,6 +8,7 @@ import dev.fanout.internal.bridge.FanoutThread;
 import dev.fanout.kafka.CleanupPolicies.Policy;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -60,7 +61,10 @@ final class CompactionMonitor {
     private final Map<String, Object> settings;
     private final RecordLayout layout;
     private final CleanupPolicies policies;
-    private final Set<String> unreadable = ConcurrentHashMap.newKeySet();
+
+    /** The time of each topic's last deletion that was sent without knowing the policy. */
+    private final Map<String, Instant> unreadable = new ConcurrentHashMap<>();
+
     private final Map<String, Set<String>> writtenTypes = new ConcurrentHashMap<>();
     private final Map<String, Problem> changedKeys = new ConcurrentHashMap<>();
     private final Map<String, Integer> partitionCounts = new ConcurrentHashMap<>();
@@ -83,15 +87,20 @@ final class CompactionMonitor {
         policies = new CleanupPolicies(producerSettings);
     }
 
-    /** Reads the policy for a deletion. If that is refused, returns false and reports the topic until a read succeeds. */
+    /** Reads the policy for a deletion. If that is refused, returns false and reports the topic. */
     boolean isCompacted(String topic, Duration timeout) throws ExecutionException, InterruptedException {
         Policy policy = policies.read(topic, timeout);
         if (policy == Policy.UNREADABLE) {
-            unreadable.add(topic);
-        } else {
+            unreadable.put(topic, Instant.now());
+        } else if (policy == Policy.NOT_COMPACTED) {
             unreadable.remove(topic);
         }
         return policy == Policy.COMPACTED;
+    }
+
+    /** Ends the reports of unreadable policies, because a rebuild sends the deletions again. */
+    void reset() {
+        unreadable.clear();
     }
 
     /** Records the number of partitions that the producer uses, and checks the topic in the background if it is new. */
@@ -147,7 +156,7 @@ final class CompactionMonitor {
     List<Problem> problems() {
         return Stream.concat(
                         Stream.of(problems, keyProblems, changedKeys).flatMap(byTopic -> byTopic.values().stream()),
-                        unreadable.stream().map(CompactionMonitor::policyUnknown))
+                        unreadable.entrySet().stream().map(last -> policyUnknown(last.getKey(), last.getValue())))
                 .toList();
     }
 
@@ -228,8 +237,8 @@ final class CompactionMonitor {
                     topic, Severity.WARNING, " Allow the producer DescribeConfigs, so that the sink can check.");
             return grown.contains(topic) ? suspected(topic) : null;
         }
-        unreadable.remove(topic);
         if (policy == Policy.NOT_COMPACTED) {
+            unreadable.remove(topic);
             keyProblems.remove(topic);
             changedKeys.remove(topic);
             return null;
@@ -352,14 +361,16 @@ final class CompactionMonitor {
                 "Publish to a new topic, rebuild the child, move the consumers, and delete this topic.");
     }
 
-    private static Problem policyUnknown(String topic) {
+    /** The time changes the problem with each deletion, so that the engine stores it again after it was resolved. */
+    private static Problem policyUnknown(String topic, Instant lastDeletion) {
         return new Problem(
                 "kafka_policy_unknown",
                 topic,
                 Severity.WARNING,
-                "The sink may not read the cleanup.policy of the Kafka topic " + topic + ", so no null record has"
-                        + " followed a deletion. If the topic is compacted, it keeps the deleted keys.",
-                "Allow the producer DescribeConfigs on the topic. If the topic is compacted, then rebuild the child.");
+                "The sink was not allowed to read the cleanup.policy of the Kafka topic " + topic
+                        + ", so no null record followed" + " a deletion, last at " + lastDeletion
+                        + ". If the topic is compacted, it keeps the deleted keys.",
+                "Allow the producer DescribeConfigs on the topic. If the topic is compacted, then rebuild the handler.");
     }
 
     private static Problem suspected(String topic) {

@@ -141,7 +141,9 @@ public final class KafkaSink implements Projection, AutoCloseable {
      * history again.
      */
     @Override
-    public void reset() {}
+    public void reset() {
+        compaction.reset();
+    }
 
     /**
      * Returns a hash of the topics and of the key of the entity {@code sample/1}. If either changes, new records and
@@ -179,7 +181,7 @@ public final class KafkaSink implements Projection, AutoCloseable {
      * ten minutes and when the number of partitions changes. With placeholders, it starts at the topic's first write.
      * A compacted topic in which a {@linkplain Builder#key(Function) custom key} is shared has the problem {@code
      * kafka_key_shared}, and one that holds records under an earlier key has {@code kafka_key_changed}. A topic whose policy
-     * the sink could not read for a tombstone has {@code kafka_policy_unknown}.
+     * the sink could not read for a tombstone has {@code kafka_policy_unknown}, which the engine keeps across restarts.
      *
      * @return the problems, with the topic as their subject
      */
