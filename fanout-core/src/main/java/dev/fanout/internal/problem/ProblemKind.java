@@ -375,7 +375,8 @@ public enum ProblemKind {
     KAFKA_POLICY_UNKNOWN(Rule.ADVICE, """
             The sink may not read a topic's `cleanup.policy`, so no [null record](kafka.md#tombstones) has followed a
             deletion. If the topic is compacted, it keeps the deleted keys.
-            Remedy: Allow the producer `DescribeConfigs` on the topic. If the topic is compacted, then rebuild."""),
+            Remedy: Allow the producer `DescribeConfigs` on the topic. If the topic is compacted, then rebuild.
+            Otherwise run `fanout resolve`."""),
     FILTER_ROLLOUT(Rule.ERROR_BUT_HEALTHY, """
             A child has parked events that only [a rolled-back release accepts](changing-streams.md#roll-back-a-filter), or it
             has filtered those of a second service that used its name.
