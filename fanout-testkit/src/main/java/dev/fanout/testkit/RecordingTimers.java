@@ -49,6 +49,11 @@ final class RecordingTimers<T> implements Timers<T> {
     }
 
     @Override
+    public List<Waiting> list(Selection selection, int limit) {
+        return timers.list(selection, limit);
+    }
+
+    @Override
     public Poll poll() {
         return new Poll(false, Optional.empty());
     }

@@ -22,6 +22,7 @@ import dev.fanout.internal.store.Layout.Attachment;
 import dev.fanout.internal.store.Leases;
 import dev.fanout.internal.store.Leases.Survey;
 import dev.fanout.internal.store.TableSize;
+import dev.fanout.internal.store.Timers;
 import dev.fanout.internal.topology.Announcements;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -110,6 +111,16 @@ public final class DefaultInspector implements Inspector, Diagnostics, DeliveryT
                 .distinct()
                 .sorted()
                 .toList();
+    }
+
+    @Override
+    public List<Timers.Waiting> timers(Timers.Selection selection, int limit) {
+        return engine.requireOpen().timers().list(selection, limit);
+    }
+
+    @Override
+    public Map<String, String> settings(String child) {
+        return engine.requireOpen().attachments().settings(child);
     }
 
     private static NodeStatus nodeStatus(Leases.Node stored, Survey survey, @Nullable Integer version) {

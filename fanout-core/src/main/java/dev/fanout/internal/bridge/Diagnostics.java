@@ -6,7 +6,9 @@ import dev.fanout.Inspector;
 import dev.fanout.internal.store.DocumentFailure;
 import dev.fanout.internal.store.DocumentWatch;
 import dev.fanout.internal.store.TableSize;
+import dev.fanout.internal.store.Timers;
 import java.util.List;
+import java.util.Map;
 
 /** The readings that only the command line, the console and the meters show. They fail as {@link Inspector} does. */
 public interface Diagnostics {
@@ -34,6 +36,12 @@ public interface Diagnostics {
      * @return false if a cancelled rebuild or a drill is dropping its own generation
      */
     boolean hasSwitched(String child);
+
+    /** Lists waiting timers, as {@link Timers#list} does. */
+    List<Timers.Waiting> timers(Timers.Selection selection, int limit);
+
+    /** Reads a child's settings by name, as a node last declared them. Empty if it is not attached, or no node has stored any. */
+    Map<String, String> settings(String child);
 
     /**
      * Reads the tables that a documents definition watches, as a node last stored them.

@@ -38,7 +38,7 @@ public final class TimerProblems {
                 cause,
                 "Fix the cause; fanout keeps retrying. To give up, run `fanout cancel-timer"
                         + RemedyText.tenantOption(entity) + " " + RemedyText.argument(key)
-                        + "`. The view timers lists all refused timers.");
+                        + "`. `fanout timers --refused` lists all refused timers.");
     }
 
     /** Describes the timer that has been due for the longest time. */

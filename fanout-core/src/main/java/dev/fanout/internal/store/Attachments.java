@@ -4,6 +4,7 @@ package dev.fanout.internal.store;
 import dev.fanout.EntityRef;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -207,4 +208,15 @@ public interface Attachments {
 
     /** Stores a declared delay and ends any override, if the stored delay is still {@code expected}. Fences the owners. */
     boolean adoptDelay(String child, Duration expected, Duration declared);
+
+    // The declared settings, which only operators read
+
+    /**
+     * Stores settings by attachment number and name, and keeps those with other names. It may skip an attachment that is
+     * locked, because nodes repeat the call.
+     */
+    void storeSettings(Map<Integer, Map<String, String>> declared);
+
+    /** Reads the settings of an attached child. Empty for any other name. */
+    Map<String, String> settings(String child);
 }

@@ -90,6 +90,34 @@ public interface Timers<T> {
     /** A due timer, with a value that changes whenever another transaction locks it or its entity. */
     record Blocked(Key key, EntityRef entity, String holder) {}
 
+    /** A stored timer, without its events. It has a cause if its last attempt was refused. */
+    record Waiting(
+            String key,
+            EntityRef entity,
+            Instant dueAt,
+            Instant nextAttemptAt,
+            int attempts,
+            @Nullable String cause) {}
+
+    /**
+     * The timers to list. Each scope has an index, and ignores the fields that it does not name.
+     *
+     * @param name the timer's key, or the entity's id
+     */
+    record Selection(Scope scope, String tenant, String entityType, String name) {
+
+        /** What selects the timers. The names are parameters of a statement. */
+        public enum Scope {
+            ALL,
+            REFUSED,
+            TENANT,
+            /** The tenant and the name. */
+            KEY,
+            /** All three fields. */
+            ENTITY
+        }
+    }
+
     /** The two row locks that firing needs. */
     enum Lock {
         ENTITY,
@@ -153,6 +181,12 @@ public interface Timers<T> {
 
     /** Stores a child's {@code timer_skipped} in the application's transaction, until it is resolved. */
     void reportSkipped(T tx, String child);
+
+    /**
+     * Lists timers by their next attempt; but refused ones by their due time, and a tenant's by key. MUST NOT read the timers
+     * outside the selection.
+     */
+    List<Waiting> list(Selection selection, int limit);
 
     /** Looks for due timers. The cost does not depend on how many are waiting. */
     Poll poll();

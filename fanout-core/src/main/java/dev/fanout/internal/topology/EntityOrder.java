@@ -3,6 +3,7 @@ package dev.fanout.internal.topology;
 
 import dev.fanout.ChildSpec;
 import dev.fanout.Filter;
+import dev.fanout.StreamSpec;
 import dev.fanout.internal.bridge.HandlerDeclarations;
 import dev.fanout.internal.store.Layout;
 import java.util.Collection;
@@ -22,6 +23,14 @@ public enum EntityOrder {
     WAIVED,
     /** The child declares a strict order or a join, whose order a repartition has given up. */
     GIVEN_UP;
+
+    /** Returns whether a child's calls keep the order of its log, given the number of partitions that it reads. */
+    public static boolean isOrdered(ChildSpec<?> child, Layout.Attachment attachment, int partitions, Layout layout) {
+        boolean byTenant = layout.stream(attachment.stream())
+                .filter(stream -> stream.partitioner() == StreamSpec.Partitioner.TENANT)
+                .isPresent();
+        return child.concurrency() == 1 && !child.isLatestOnly() && (byTenant || partitions == 1);
+    }
 
     /** Classifies a child. {@code ordered} says whether its partitions keep the order, and {@code path} has its upstream filters. */
     public static EntityOrder of(

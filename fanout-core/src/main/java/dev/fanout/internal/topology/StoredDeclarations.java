@@ -5,25 +5,25 @@ import dev.fanout.ChildSpec;
 import dev.fanout.internal.store.Layout;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.function.BiFunction;
 import java.util.function.Consumer;
-import java.util.function.Predicate;
 
 /**
- * Stores which of this node's children declare an option, because the process that removes records or repartitions a stream
- * may not declare them. Only the reconciler's thread calls it.
+ * Stores an option of this node's children, because the process that removes records, repartitions a stream or shows the
+ * settings may not declare them. Only the reconciler's thread calls it.
  *
  * <p>Each node repeats its declarations at every sweep. Two releases that disagree overwrite each other during a rollout,
  * and the remaining release wins afterwards, whichever node started last.
  */
-public final class StoredDeclarations {
+public final class StoredDeclarations<T, V> {
 
-    private final Predicate<ChildSpec<?>> option;
-    private final Consumer<Map<Integer, Boolean>> store;
-    private final ChildRegistry<?> children;
-    private Map<Integer, Boolean> stored = Map.of();
+    private final BiFunction<ChildSpec<T>, Layout, V> option;
+    private final Consumer<Map<Integer, V>> store;
+    private final ChildRegistry<T> children;
+    private Map<Integer, V> stored = Map.of();
 
     public StoredDeclarations(
-            ChildRegistry<?> children, Predicate<ChildSpec<?>> option, Consumer<Map<Integer, Boolean>> store) {
+            ChildRegistry<T> children, BiFunction<ChildSpec<T>, Layout, V> option, Consumer<Map<Integer, V>> store) {
         this.option = option;
         this.store = store;
         this.children = children;
@@ -31,9 +31,10 @@ public final class StoredDeclarations {
 
     /** Stores the declarations if they or their attachments have changed, as they do in a rebuild. */
     public void onSurvey(Layout layout) {
-        Map<Integer, Boolean> declared = new HashMap<>();
+        Map<Integer, V> declared = new HashMap<>();
         for (Layout.Attachment attachment : layout.attachments()) {
-            children.find(attachment.declared()).ifPresent(child -> declared.put(attachment.no(), option.test(child)));
+            children.find(attachment.declared())
+                    .ifPresent(child -> declared.put(attachment.no(), option.apply(child, layout)));
         }
         if (!declared.isEmpty() && !declared.equals(stored)) {
             store.accept(declared);

@@ -29,7 +29,7 @@ final class CancelTimerCommand implements Action {
             throw new CommandFailure(
                     Exit.FAILED,
                     timer + " has fired or does not exist",
-                    "Check the key and --tenant. The view timers lists the waiting timers.");
+                    "Check the key and --tenant. To list the waiting timers: " + session.command("timers"));
         }
         session.output().result(Json.object("tenant", tenant.orDefault(), "key", key), "Cancelled the timer.");
         return Exit.OK;

@@ -28,7 +28,7 @@ final class Table {
         rows.add(Stream.of(cells).map(cell -> Text.escape(format(cell))).toList());
     }
 
-    private static String format(Object cell) {
+    static String format(Object cell) {
         if (cell instanceof Duration duration) {
             return Durations.format(duration);
         }

@@ -49,6 +49,8 @@ final class LayoutTable {
 
     /** Likewise, whether it declares an order across entities. */
     private final Map<Integer, Boolean> keepsOrder = new TreeMap<>();
+    /** Likewise, its settings by name. */
+    private final Map<Integer, Map<String, String>> settings = new TreeMap<>();
     /** The sealed partition set that an attachment reads, by attachment number. */
     private final Map<Integer, Integer> barriers = new TreeMap<>();
     /** The timeline in which each incarnation began. */
@@ -301,6 +303,16 @@ final class LayoutTable {
         removeGeneration(replacement);
         Stored served = new Stored(serving, stored.state(), stored.needsRebuild());
         undoLog.put(children, old.child(), with(served, serving));
+    }
+
+    void storeSettings(int attachment, Map<String, String> declared) {
+        Map<String, String> merged = new TreeMap<>(settings(attachment));
+        merged.putAll(declared);
+        undoLog.put(settings, attachment, Map.copyOf(merged));
+    }
+
+    Map<String, String> settings(int attachment) {
+        return settings.getOrDefault(attachment, Map.of());
     }
 
     void storeKeepsOrder(int attachment, boolean declared) {

@@ -48,6 +48,23 @@ final class MemoryAttachments implements Attachments, FilterHistories {
     }
 
     @Override
+    public void storeSettings(Map<Integer, Map<String, String>> declared) {
+        nodeConnection.write(() -> {
+            declared.forEach(database.layout::storeSettings);
+            return true;
+        });
+    }
+
+    @Override
+    public Map<String, String> settings(String child) {
+        return nodeConnection.read(() -> database.layout
+                .child(child)
+                .filter(stored -> stored.state() != State.DETACHED)
+                .map(stored -> database.layout.settings(stored.attachment().no()))
+                .orElse(Map.of()));
+    }
+
+    @Override
     public Map<String, FilterHistory> filterHistories(Collection<String> children) {
         return nodeConnection.read(() -> database.layout.filters.changed(children.stream()
                 .filter(child -> database.layout

@@ -99,6 +99,39 @@ final class MemoryTimers implements Timers<MemoryTransaction> {
     }
 
     @Override
+    public List<Waiting> list(Selection selection, int limit) {
+        Comparator<Waiting> order = switch (selection.scope()) {
+            case TENANT -> Comparator.comparing(Waiting::key);
+            case REFUSED -> Comparator.comparing(Waiting::dueAt);
+            case ALL, KEY, ENTITY -> Comparator.comparing(Waiting::nextAttemptAt);
+        };
+        return nodeConnection.read(() -> database.timers
+                .all()
+                .map(row -> new Waiting(
+                        row.timer().key().name(),
+                        row.timer().entity(),
+                        row.timer().dueAt(),
+                        row.fireAt(),
+                        row.attempts(),
+                        row.cause()))
+                .filter(timer -> isSelected(timer, selection))
+                .sorted(order)
+                .limit(limit)
+                .toList());
+    }
+
+    private static boolean isSelected(Waiting timer, Selection by) {
+        return switch (by.scope()) {
+            case ALL -> true;
+            case REFUSED -> timer.cause() != null;
+            case TENANT -> timer.entity().tenant().equals(by.tenant());
+            case KEY ->
+                timer.entity().tenant().equals(by.tenant()) && timer.key().equals(by.name());
+            case ENTITY -> timer.entity().equals(new EntityRef(by.tenant(), by.entityType(), by.name()));
+        };
+    }
+
+    @Override
     public Poll poll() {
         return nodeConnection.read(() -> {
             Instant now = database.clock.instant();

@@ -9,6 +9,7 @@ import dev.fanout.internal.store.Appends.NewEvent;
 import dev.fanout.internal.store.Causes;
 import dev.fanout.internal.store.Layout.Attachment;
 import dev.fanout.internal.store.Timers;
+import dev.fanout.postgres.internal.jdbc.EventRowMapper;
 import dev.fanout.postgres.internal.jdbc.HeaderJson;
 import dev.fanout.postgres.internal.jdbc.MultiResults;
 import dev.fanout.postgres.internal.jdbc.NamedStatement;
@@ -124,6 +125,28 @@ public final class PostgresTimers implements Timers<Connection> {
     private NamedStatement prepareInApplication(Connection tx, String name) throws SQLException {
         appends.requireWritable(tx);
         return storeContext.prepare(tx, name);
+    }
+
+    @Override
+    public List<Waiting> list(Selection selection, int limit) {
+        return storeContext.connectionRunner().autocommit("listing timers", connection -> {
+            try (NamedStatement call = storeContext.prepare(connection, "jdbc/plan-by-index", "append/list-timers")) {
+                call.set("scope", selection.scope().name())
+                        .set("tenant", selection.tenant())
+                        .set("entity_type", selection.entityType())
+                        .set("name", selection.name())
+                        .set("rows", limit);
+                return call.results()
+                        .skip(1)
+                        .all(row -> new Waiting(
+                                row.getString("key"),
+                                TimerClaim.entity(row),
+                                EventRowMapper.instant(row.getLong("due_micros")),
+                                EventRowMapper.instant(row.getLong("next_attempt_micros")),
+                                row.getInt("attempts"),
+                                row.getString("cause")));
+            }
+        });
     }
 
     @Override

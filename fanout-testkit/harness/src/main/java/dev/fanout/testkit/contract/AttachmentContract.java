@@ -23,6 +23,7 @@ import dev.fanout.internal.store.Storage;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CyclicBarrier;
@@ -32,6 +33,21 @@ import org.junit.jupiter.api.Test;
 
 /** Tests {@code Attachments}. */
 abstract class AttachmentContract<T> extends AttachmentFixture<T> {
+
+    @Test
+    void declared_settings_are_merged_and_end_with_the_attachment() {
+        int search = child("search").no();
+        assertThat(attachments.settings("search")).isEmpty();
+
+        attachments.storeSettings(Map.of(search, Map.of("concurrency", "4", "filter", "a = \"b\"")));
+        attachments.storeSettings(
+                Map.of(search, Map.of("filter", ""), child("table").no(), Map.of()));
+
+        assertThat(attachments.settings("search")).isEqualTo(Map.of("concurrency", "4", "filter", ""));
+        assertThat(attachments.settings("table")).isEmpty();
+        attachments.detach("search");
+        assertThat(attachments.settings("search")).isEmpty();
+    }
 
     @Test
     void children_of_all_processes_are_listed_by_name() throws Exception {

@@ -7,6 +7,7 @@ import dev.fanout.EntityRef;
 import dev.fanout.Status;
 import dev.fanout.internal.store.Appends;
 import dev.fanout.internal.store.Timers;
+import dev.fanout.internal.store.Timers.Selection.Scope;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -134,6 +135,39 @@ abstract class TimerContract<T> extends StoreFixture<T> {
 
         store.lag().resolve("timer_skipped", "a");
         assertThat(problems()).hasSize(1);
+    }
+
+    @Test
+    void timers_are_listed_by_scope() throws Exception {
+        long later = Timers.LATEST.getEpochSecond();
+        schedule("late", "a", later);
+        schedule("soon", "a", later - 1);
+        timers().postpone(List.of(new Timers.Retry(schedule("refused", "b", 1), HOUR, "no stream")));
+        String tenant = EntityRef.DEFAULT_TENANT;
+
+        assertThat(listed(Scope.ALL, "", "", 2)).containsExactly("refused", "soon");
+        assertThat(listed(Scope.TENANT, tenant, "", 2)).containsExactly("late", "refused");
+        assertThat(listed(Scope.ENTITY, tenant, "a", 1)).containsExactly("soon");
+        assertThat(listed(Scope.KEY, tenant, "late", 9)).containsExactly("late");
+        assertThat(listed(Scope.TENANT, "acme", "", 9)).isEmpty();
+        assertThat(listed(Scope.ENTITY, "acme", "a", 9)).isEmpty();
+        assertThat(listed(Scope.KEY, "acme", "late", 9)).isEmpty();
+        assertThat(timers().list(new Timers.Selection(Scope.REFUSED, "", "", ""), 9))
+                .singleElement()
+                .satisfies(timer -> {
+                    assertThat(timer.entity()).isEqualTo(AppendBuilder.asset("b"));
+                    assertThat(timer.dueAt())
+                            .isEqualTo(Instant.ofEpochSecond(1))
+                            .isBefore(timer.nextAttemptAt());
+                    assertThat(timer.attempts()).isOne();
+                    assertThat(timer.cause()).isEqualTo("no stream");
+                });
+    }
+
+    private List<String> listed(Scope scope, String tenant, String name, int limit) {
+        return timers().list(new Timers.Selection(scope, tenant, "asset", name), limit).stream()
+                .map(Timers.Waiting::key)
+                .toList();
     }
 
     private Timers<T> timers() {
