@@ -55,8 +55,8 @@ enum BrokenEngine {
     UNREAD_RECORDS_EXPIRE(
             "retention removes the unread records of every child",
             "dev.fanout.internal.engine.Housekeeping",
-            "ChildSpec::dropsBehind",
-            "child -> true"),
+            "child.dropsBehind()",
+            "true"),
 
     RETRY_OVERTAKES(
             "a suspect passes the events that were rolled back with it",
