@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import dev.fanout.Audits;
 import dev.fanout.Fanout;
 import dev.fanout.Settings;
+import dev.fanout.console.browser.AuditedMaps;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;

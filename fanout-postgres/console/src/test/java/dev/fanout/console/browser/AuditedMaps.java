@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.fanout.console;
+package dev.fanout.console.browser;
 
 import dev.fanout.Audit;
 import dev.fanout.AuditSource;
@@ -11,14 +11,14 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
 /** Both sides of a shadow audit. They start equal, with the ids 1 to 5. */
-final class AuditedMaps implements AuditedStore {
+public final class AuditedMaps implements AuditedStore {
 
-    final Map<String, String> expected = new ConcurrentHashMap<>();
-    final Map<String, String> stored = new ConcurrentHashMap<>();
-    volatile boolean down;
-    volatile boolean readOnly;
+    public final Map<String, String> expected = new ConcurrentHashMap<>();
+    public final Map<String, String> stored = new ConcurrentHashMap<>();
+    public volatile boolean down;
+    public volatile boolean readOnly;
 
-    AuditedMaps() {
+    public AuditedMaps() {
         for (int id = 1; id <= 5; id++) {
             expected.put(Integer.toString(id), "{\"n\":1}");
         }
@@ -26,7 +26,7 @@ final class AuditedMaps implements AuditedStore {
     }
 
     /** After the first pass, only a request starts another. */
-    Audit audit() {
+    public Audit audit() {
         AuditSource source = new AuditSource() {
             @Override
             public Audit.Page<Row> rows(String position, int limit) {
