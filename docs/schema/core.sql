@@ -255,6 +255,7 @@ create table fanout.parked_entity (
     rejected_by       text,
     undecided_version bigint,
     undecided_since   timestamp with time zone,
+    fallback_attempts integer,
     PRIMARY KEY (attachment, entity_no)
 );
 CREATE INDEX parked_entity_wish ON fanout.parked_entity USING btree (attachment, partition, asked_at, entity_no) WHERE wish IS NOT NULL;

@@ -14,6 +14,7 @@ create table fanout.erasure (
 );
 CREATE INDEX erasure_tenant ON fanout.erasure USING btree (tenant, erased_at);
 CREATE TRIGGER erase_audit_findings AFTER INSERT OR UPDATE OF version ON fanout.erasure FOR EACH ROW EXECUTE FUNCTION fanout.erase_audit_findings();
+CREATE TRIGGER erase_outcome_causes AFTER INSERT OR UPDATE OF version ON fanout.erasure FOR EACH ROW EXECUTE FUNCTION fanout.erase_outcome_causes();
 CREATE TRIGGER erase_timers AFTER INSERT OR UPDATE OF version ON fanout.erasure FOR EACH ROW EXECUTE FUNCTION fanout.erase_timers();
 
 -- table erasure_counter (V13)

@@ -230,6 +230,7 @@ CREATE INDEX queue_held_entity ON fanout.queue_held USING btree (instance, entit
 CREATE INDEX queue_held_flight ON fanout.queue_held USING btree (instance, entity_no, no) WHERE state = 'IN_FLIGHT'::text;
 CREATE INDEX queue_held_holding ON fanout.queue_held USING btree (instance, entity_no, no) WHERE holds_entity;
 CREATE INDEX queue_held_reference ON fanout.queue_held USING btree (entity_no) WHERE tenant IS NOT NULL;
+CREATE TRIGGER record_discarded_item AFTER DELETE ON fanout.queue_held FOR EACH ROW WHEN (old.state <> 'IN_FLIGHT'::text) EXECUTE FUNCTION fanout.record_discarded_item();
 CREATE TRIGGER release_entity AFTER DELETE ON fanout.queue_held FOR EACH ROW WHEN (old.holds_entity) EXECUTE FUNCTION fanout.release_entity();
 
 -- function follow (V3)

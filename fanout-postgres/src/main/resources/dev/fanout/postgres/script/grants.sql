@@ -101,6 +101,11 @@ grant select, insert, update, delete on ${schema}.document_definition, ${schema}
 grant select on ${schema}.audit_status, ${schema}.audit_findings to ${roles}_reader;
 grant select, insert, update, delete on ${schema}.audit_run, ${schema}.audit_finding to ${roles}_runner;
 
+-- Outcomes of events. An appender discards queue items, and traces them.
+grant select, insert on ${schema}.event_outcome to ${roles}_appender;
+grant update, delete on ${schema}.event_outcome to ${roles}_runner;
+grant select on ${schema}.queue_delivered, ${schema}.queue_receipt to ${roles}_appender;
+
 -- Rate limits. An appender consumes queues and removes their instances.
 grant select on ${schema}.rate_limits to ${roles}_reader;
 grant select, insert, update, delete on ${schema}.rate_limit, ${schema}.rate_schedule to ${roles}_appender;

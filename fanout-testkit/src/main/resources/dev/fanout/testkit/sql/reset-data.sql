@@ -17,7 +17,7 @@ TRUNCATE {{schema}}.entity, {{schema}}.event, {{schema}}.outbox, {{schema}}.log,
          {{schema}}.document_page, {{schema}}.document_definition, {{schema}}.document_source, {{schema}}.document_watch,
          {{schema}}.document_warning, {{schema}}.document_job, {{schema}}.document_missed, {{schema}}.rollup_member,
          {{schema}}.rollup_part, {{schema}}.audit_run, {{schema}}.audit_finding, {{schema}}.rate_schedule, {{schema}}.size_sample,
-         {{schema}}.ignored_append, {{schema}}.timer_caller, {{schema}}.withdrawal;
+         {{schema}}.ignored_append, {{schema}}.timer_caller, {{schema}}.withdrawal, {{schema}}.event_outcome;
 UPDATE {{schema}}.queue_instance SET lost = 0, discarded = 0, late = false;
 INSERT INTO {{schema}}.queue_flight (instance, step, floor, items, until)
 SELECT no, 0, 0, '{}', '{}' FROM {{schema}}.queue_instance
