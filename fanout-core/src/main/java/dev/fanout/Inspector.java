@@ -163,7 +163,13 @@ public interface Inspector {
              * The child has not applied the event and will not receive it: a filter excluded it, it was discarded or
              * lost, or it was published before the child was attached.
              */
-            EXCLUDED
+            EXCLUDED,
+            /**
+             * The handler has used up its attempts, and its fallback has handled the event.
+             *
+             * @since 0.13.0
+             */
+            FELL_BACK
         }
     }
 

@@ -16,11 +16,13 @@ import dev.fanout.internal.store.Attachments;
 import dev.fanout.internal.store.DocumentFailure;
 import dev.fanout.internal.store.DocumentOperations;
 import dev.fanout.internal.store.DocumentWatch;
+import dev.fanout.internal.store.EventDiscards;
 import dev.fanout.internal.store.FailureFacts;
 import dev.fanout.internal.store.Layout;
 import dev.fanout.internal.store.Layout.Attachment;
 import dev.fanout.internal.store.Leases;
 import dev.fanout.internal.store.Leases.Survey;
+import dev.fanout.internal.store.Parked;
 import dev.fanout.internal.store.TableSize;
 import dev.fanout.internal.store.Timers;
 import dev.fanout.internal.topology.Announcements;
@@ -259,6 +261,17 @@ public final class DefaultInspector implements Inspector, Diagnostics, DeliveryT
         Optional<Attachment> attachment =
                 engine.requireOpen().leases().survey().layout().attachment(child);
         return attachment.map(engine.requireOpen().failureFacts()::read).orElse(List.of());
+    }
+
+    @Override
+    public DeliveryTrace.Fallbacks fallbacks(String child, Parked.Position before, int limit, int countLimit) {
+        EventDiscards outcomes = engine.requireOpen().eventDiscards();
+        Optional<Attachment> attachment =
+                engine.requireOpen().leases().survey().layout().attachment(child);
+        long count =
+                attachment.map(one -> outcomes.countFallbacks(one, countLimit)).orElse(0L);
+        return new DeliveryTrace.Fallbacks(
+                count, count == 0 ? List.of() : outcomes.fallbacks(attachment.orElseThrow(), before, limit));
     }
 
     @Override

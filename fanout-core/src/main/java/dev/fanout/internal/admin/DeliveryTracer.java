@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.admin;
 
+import dev.fanout.ChildSpec;
 import dev.fanout.EntityRef;
 import dev.fanout.Event;
 import dev.fanout.Filter;
@@ -8,19 +9,22 @@ import dev.fanout.Inspector.Delivery;
 import dev.fanout.Inspector.Delivery.State;
 import dev.fanout.internal.bridge.DeliveryTrace;
 import dev.fanout.internal.store.Cursors.Gate;
-import dev.fanout.internal.store.EventDiscards;
+import dev.fanout.internal.store.EventOutcome;
 import dev.fanout.internal.store.History;
 import dev.fanout.internal.store.Layout;
 import dev.fanout.internal.store.Layout.Attachment;
 import dev.fanout.internal.store.Storage;
 import dev.fanout.internal.store.StreamPartition;
 import dev.fanout.internal.topology.DeclaredFilter;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
@@ -103,38 +107,36 @@ final class DeliveryTracer {
             waiting |= backlog.isPresent();
             gate = store.cursors().gate(child, entity);
         }
+        long applied = gate.version();
+        // MUST follow the gate, which is stored with a fallback's outcome.
+        List<EventOutcome> outcomes = new ArrayList<>(store.eventDiscards().outcomes(child, routed.entityNo()));
+        // A new owner may have delivered a discarded event once more.
+        outcomes.removeIf(one -> one.version() == applied && one.state() == EventOutcome.State.DISCARDED);
         State state = state(child, gate, version, waiting);
-        Delivery delivery = new Delivery(child.child(), gate.version(), state);
-        if (!detailed) {
-            deliveries.put(child.child(), new DeliveryTrace(delivery, 0, List.of()));
-            return state;
+        if (state == State.APPLIED && outcomes.stream().anyMatch(one -> one.version() == applied)) {
+            state = State.FELL_BACK;
         }
-        List<EventDiscards.Discard> givenUp = store.eventDiscards().discards(child).stream()
-                .filter(EventDiscards.Discard::accepted)
-                .toList();
-        List<Long> discarded = givenUp.stream()
-                .filter(discard -> discard.entityNo() == routed.entityNo())
-                .map(EventDiscards.Discard::version)
-                .toList();
-        long next = Math.max(gate.version() + 1, backlog.orElse(0));
-        if (next <= version) {
+        long next = Math.max(applied + 1, backlog.orElse(0));
+        if (detailed && next <= version) {
             // An upcaster may turn a stored type into one that the child takes, and this process may not have it.
-            boolean trustsTypes = state != State.EXCLUDED || dropped(stream, child) <= givenUp.size();
-            next = skip(
-                    next, event -> (trustsTypes && !takes.test(event.type())) || discarded.contains(event.version()));
+            boolean trustsTypes = state != State.EXCLUDED || !hasLost(stream, child);
+            Set<Long> givenUp = outcomes.stream().map(EventOutcome::version).collect(Collectors.toSet());
+            next = skip(next, event -> (trustsTypes && !takes.test(event.type())) || givenUp.contains(event.version()));
         }
-        deliveries.put(child.child(), new DeliveryTrace(delivery, next <= version ? next : 0, discarded));
+        boolean queue = child.kind().equals(ChildSpec.Kind.QUEUE.name());
+        if (detailed && queue) {
+            outcomes.addAll(store.eventDiscards().itemStates(child.child(), routed.entityNo()));
+        }
+        Delivery delivery = new Delivery(child.child(), applied, state);
+        deliveries.put(child.child(), new DeliveryTrace(delivery, queue, next <= version ? next : 0, outcomes));
         return state;
     }
 
-    /** Returns how many events a child has discarded or lost in the entity's partitions. */
-    private long dropped(Layout.Stream stream, Attachment child) {
+    /** Returns whether a child has lost events in the entity's partitions. */
+    private boolean hasLost(Layout.Stream stream, Attachment child) {
         return IntStream.range(0, stream.setSizes().size())
-                .mapToObj(set -> store.cursors()
-                        .cursor(child, stream.partition(entity, stream.set(set)))
-                        .counts())
-                .mapToLong(counts -> counts.discarded() + counts.lost())
-                .sum();
+                .mapToObj(set -> store.cursors().cursor(child, stream.partition(entity, stream.set(set))))
+                .anyMatch(cursor -> cursor.counts().lost() > 0);
     }
 
     /** Returns the first version, from the given one on, that is not known to need no delivery. */

@@ -5,18 +5,31 @@ import dev.fanout.EntityRef;
 import dev.fanout.Inspector;
 import dev.fanout.Inspector.Delivery;
 import dev.fanout.Inspector.Delivery.State;
+import dev.fanout.internal.store.EventDiscards;
+import dev.fanout.internal.store.EventOutcome;
 import dev.fanout.internal.store.FailureFacts;
+import dev.fanout.internal.store.Parked;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.TreeMap;
 
 /**
  * A {@link Delivery} with the details that the command line and the console show.
  *
+ * @param queue whether the child is a queue, which has applied an event once it has passed it to its instances
  * @param nextVersion the lowest version that the child takes, and has neither applied nor given up; 0 if there is none.
  *     Only event types are compared, and a pruned event counts as taken
- * @param discardedVersions the versions that an operator has given up singly, ascending
+ * @param outcomes what the child has given up, and then the states of its items, each by version
  */
-public record DeliveryTrace(Delivery delivery, long nextVersion, List<Long> discardedVersions) {
+public record DeliveryTrace(Delivery delivery, boolean queue, long nextVersion, List<EventOutcome> outcomes) {
+
+    private static final Comparator<EventOutcome> MOST_URGENT = Comparator.comparing(EventOutcome::state);
+
+    /** A page of a child's fallbacks, and their number up to a limit. */
+    public record Fallbacks(long count, List<EventDiscards.Fallback> page) {}
 
     /** An inspector that knows the details. */
     public interface Source {
@@ -24,6 +37,9 @@ public record DeliveryTrace(Delivery delivery, long nextVersion, List<Long> disc
 
         /** Returns {@link FailureFacts#read} for a child; empty if it is not attached. */
         List<FailureFacts.Failure> failures(String child);
+
+        /** Returns {@link EventDiscards#fallbacks} for a child; none if it is not attached. */
+        Fallbacks fallbacks(String child, Parked.Position before, int limit, int countLimit);
     }
 
     /** Reads one trace for each of {@link Inspector#deliveries}. */
@@ -31,7 +47,7 @@ public record DeliveryTrace(Delivery delivery, long nextVersion, List<Long> disc
         return inspector instanceof Source source
                 ? source.traces(entity)
                 : inspector.deliveries(entity).stream()
-                        .map(delivery -> new DeliveryTrace(delivery, delivery.appliedVersion() + 1, List.of()))
+                        .map(delivery -> new DeliveryTrace(delivery, false, delivery.appliedVersion() + 1, List.of()))
                         .toList();
     }
 
@@ -44,19 +60,51 @@ public record DeliveryTrace(Delivery delivery, long nextVersion, List<Long> disc
                 .filter(failure -> failure.event() != null
                         && failure.event().entity().equals(entity)
                         && failure.event().version() > delivery.appliedVersion()
-                        && !discardedVersions.contains(failure.event().version()))
+                        && !versions(EventOutcome.State.DISCARDED)
+                                .contains(failure.event().version()))
                 .map(failure -> failure.failed().cause())
                 .findFirst();
     }
 
     /** Returns whether the child has applied or given up the latest event that it takes. */
     public boolean isCaughtUp() {
-        return delivery.state() == State.APPLIED || (delivery.state() == State.EXCLUDED && nextVersion == 0);
+        return delivery.state() == State.APPLIED
+                || delivery.state() == State.FELL_BACK
+                || (delivery.state() == State.EXCLUDED && nextVersion == 0);
     }
 
-    /** Returns whether the latest event that the child takes was given up. */
-    public boolean isDiscarded() {
-        return isCaughtUp() && discardedVersions.stream().anyMatch(version -> version >= delivery.appliedVersion());
+    /** Returns the versions to which the child itself has given an outcome, ascending. */
+    public List<Long> versions(EventOutcome.State state) {
+        return outcomes.stream()
+                .filter(one -> one.instance() == null && one.state() == state)
+                .map(EventOutcome::version)
+                .toList();
+    }
+
+    /** Returns one outcome for the child and for each instance: the most urgent open one, or else the newest. */
+    public List<EventOutcome> current() {
+        Map<String, EventOutcome> current = new TreeMap<>();
+        outcomes.forEach(one -> current.merge(
+                Objects.requireNonNullElse(one.instance(), ""),
+                one,
+                (older, newer) -> older.state().isOpen() && MOST_URGENT.compare(older, newer) <= 0 ? older : newer));
+        return List.copyOf(current.values());
+    }
+
+    /** Returns the outcome that describes a child which has caught up: that of its latest event, or of an open item. */
+    public Optional<EventOutcome> summary() {
+        return current().stream()
+                .filter(one -> isCaughtUp()
+                        && (one.state().isOpen() || one.version() == 0 || one.version() >= delivery.appliedVersion()))
+                .min(MOST_URGENT);
+    }
+
+    /** Returns whether a queue has passed its latest event, and no instance has a record of it. */
+    public boolean hasNoItem() {
+        return queue
+                && isCaughtUp()
+                && delivery.appliedVersion() > 0
+                && summary().isEmpty();
     }
 
     /** Returns whether {@link #nextVersion} is on its way to the child, which includes being retried. */

@@ -9,13 +9,16 @@ import dev.fanout.internal.delivery.OwnedPartition;
 import dev.fanout.internal.delivery.TimeSlice;
 import dev.fanout.internal.dispatch.Call;
 import dev.fanout.internal.dispatch.CheckpointContent;
+import dev.fanout.internal.dispatch.Slot;
 import dev.fanout.internal.dispatch.Window;
 import dev.fanout.internal.log.PartitionReader;
 import dev.fanout.internal.runtime.BackgroundCall;
 import dev.fanout.internal.runtime.NextStep;
 import dev.fanout.internal.runtime.SanitizingLogger;
 import dev.fanout.internal.store.Cursors.Checkpoint;
+import dev.fanout.internal.store.Cursors.GivenUp;
 import dev.fanout.internal.store.Cursors.Parking;
+import dev.fanout.internal.store.EventOutcome;
 import dev.fanout.internal.store.FencedException;
 import dev.fanout.internal.store.LogRecord;
 import java.util.ArrayList;
@@ -205,7 +208,13 @@ final class CursorCheckpointer {
             long newest = call.slots().get(Math.max(0, outcomes.size() - 1)).version();
             Map<Long, Long> raised = outcomes.isEmpty() ? Map.of() : Map.of(entity, newest);
             Map<Long, Long> replaced = outcomes.isEmpty() ? Map.of() : Map.of(entity, window.gateBefore(call));
-            Checkpoint gate = cursor.advance(same -> same, raised, replaced, Parking.NONE, List.of(), toVerify);
+            // The checkpoint would be too late: after a crash, the next owner finds only the gate.
+            Slot first = call.slots().get(0);
+            List<GivenUp> fellBack = outcomes.isEmpty() || first.fallbackCause() == null
+                    ? List.of()
+                    : List.of(first.givenUp(EventOutcome.State.FELL_BACK));
+            Parking parking = new Parking(List.of(), List.of(), List.of(), fellBack);
+            Checkpoint gate = cursor.advance(same -> same, raised, replaced, parking, List.of(), toVerify);
             return new Commit(gate, stored -> window.acknowledge(call, outcomes, stored.gates()));
         };
     }

@@ -7,8 +7,10 @@ import dev.fanout.internal.store.Cursors.Checkpoint;
 import dev.fanout.internal.store.Cursors.Counts;
 import dev.fanout.internal.store.Cursors.Forward;
 import dev.fanout.internal.store.Cursors.Freed;
+import dev.fanout.internal.store.Cursors.GivenUp;
 import dev.fanout.internal.store.Cursors.ParkedRecord;
 import dev.fanout.internal.store.Cursors.Parking;
+import dev.fanout.internal.store.EventOutcome;
 import dev.fanout.internal.store.LogRecord;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -57,6 +59,7 @@ public final class CheckpointContent {
             long cursor, SettledRanges ahead, List<Slot> slots, Map<Long, EntityQueue> queues, Parking entities) {
         this.slots = slots;
         List<ParkedRecord> parked = new ArrayList<>();
+        List<GivenUp> givenUp = new ArrayList<>(0);
         Map<Long, Long> released = new HashMap<>();
         for (Slot slot : slots) {
             LogRecord record = slot.record;
@@ -66,7 +69,10 @@ public final class CheckpointContent {
                 acknowledged.add(record);
                 if (slot.fallbackCause() != null) {
                     fallbacks.add(slot);
+                    givenUp.add(slot.givenUp(EventOutcome.State.FELL_BACK));
                 }
+            } else if (slot.disposition == Disposition.DISCARDED) {
+                givenUp.add(slot.givenUp(EventOutcome.State.DISCARDED));
             } else if (slot.disposition == Disposition.PARKED) {
                 parked.add(ParkedRecord.of(record));
             } else if (slot.disposition == Disposition.GATED) {
@@ -82,7 +88,7 @@ public final class CheckpointContent {
         gates.keySet().forEach(entity -> putStoredGate(queues.get(entity), replacedGates));
         List<Freed> freed = new ArrayList<>(entities.freed());
         released.forEach((entity, version) -> freed.add(new Freed(entity, version, false)));
-        this.parking = new Parking(entities.blocked(), parked, freed);
+        this.parking = new Parking(entities.blocked(), parked, freed, givenUp);
         advance(cursor, ahead);
     }
 

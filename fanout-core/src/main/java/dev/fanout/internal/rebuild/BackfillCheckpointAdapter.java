@@ -160,7 +160,7 @@ final class BackfillCheckpointAdapter<T> implements Cursors<T> {
                 .map(one -> new ParkedRecord(
                         one.entityNo(), one.version(), ParkedRecord.OF_HISTORY + one.version(), one.replayed()))
                 .toList();
-        return new Parking(parking.blocked(), parkedRecords, parking.freed());
+        return new Parking(parking.blocked(), parkedRecords, parking.freed(), parking.givenUp());
     }
 
     @Override

@@ -196,8 +196,9 @@ public interface Cursors<T> {
      * @param blocked entities that become parked, or stay parked after another attempt
      * @param parked the records to park
      * @param freed the events that are no longer parked
+     * @param givenUp the events that get an {@link EventOutcome}; a gate commit may have these too
      */
-    record Parking(List<Blocked> blocked, List<ParkedRecord> parked, List<Freed> freed) {
+    record Parking(List<Blocked> blocked, List<ParkedRecord> parked, List<Freed> freed, List<GivenUp> givenUp) {
 
         /** No changes. */
         public static final Parking NONE = new Parking(List.of(), List.of(), List.of());
@@ -207,6 +208,12 @@ public interface Cursors<T> {
             blocked = List.copyOf(blocked);
             parked = List.copyOf(parked);
             freed = List.copyOf(freed);
+            givenUp = List.copyOf(givenUp);
+        }
+
+        /** Creates changes that give no event up. */
+        public Parking(List<Blocked> blocked, List<ParkedRecord> parked, List<Freed> freed) {
+            this(blocked, parked, freed, List.of());
         }
 
         /**
@@ -215,9 +222,12 @@ public interface Cursors<T> {
          * @return true if all lists are empty
          */
         public boolean isEmpty() {
-            return blocked.isEmpty() && parked.isEmpty() && freed.isEmpty();
+            return blocked.isEmpty() && parked.isEmpty() && freed.isEmpty() && givenUp.isEmpty();
         }
     }
+
+    /** An event that fell back or is discarded. The store adds the attempts and the cause, if its entity is parked for it. */
+    record GivenUp(long entityNo, long version, EventOutcome.State state) {}
 
     /**
      * The failure for which an entity is parked or stays parked.

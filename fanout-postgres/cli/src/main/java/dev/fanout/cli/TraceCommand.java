@@ -7,9 +7,11 @@ import dev.fanout.HistoryPage;
 import dev.fanout.Inspector;
 import dev.fanout.ParkedEntity;
 import dev.fanout.internal.bridge.DeliveryTrace;
+import dev.fanout.internal.store.EventOutcome;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
@@ -20,13 +22,14 @@ import picocli.CommandLine.Parameters;
 /** Shows how far an entity's events have been delivered. */
 @Command(
         name = "trace",
-        description = "Show an entity's events, and the version that each child has applied.",
+        description = "Show an entity's events, and what has become of them in each handler and queue.",
         footer = {
             "%nA child is 'caught up' if the entity's later events are of types that it does not take. The command"
-                    + " cannot tell that once the child has lost events in that partition, or you have discarded some"
-                    + " there without --event-version.",
-            "%n'discarded' means that you gave up the latest event with that option. In JSON, 'state' stays 'excluded'"
-                    + " for both: read 'caughtUp' and 'discardedVersions'."
+                    + " cannot tell that once the child has lost events in that partition.",
+            "%n'fell back' means that the handler's fallback has handled the latest event, and 'discarded' that you gave it up."
+                    + " A queue shows the most urgent state among its instances, or 'no item' if none has taken the event.",
+            "%nIn JSON, 'state' is 'excluded' for 'caught up' and 'discarded', and 'applied' once a queue has passed the event"
+                    + " to its instances: read 'caughtUp' and 'outcomes'."
         })
 final class TraceCommand implements Action {
 
@@ -99,19 +102,19 @@ final class TraceCommand implements Action {
                     "caughtUp",
                     trace.isCaughtUp(),
                     "discardedVersions",
-                    trace.discardedVersions()));
+                    trace.versions(EventOutcome.State.DISCARDED),
+                    "outcomes",
+                    shown(trace, latest).stream().map(TraceCommand::json).toList()));
         }
-        Table history = new Table("VERSION", "OCCURRED AT", "EVENT", "NOTE", "DISCARDED IN", "PAYLOAD");
+        Table history = new Table("VERSION", "OCCURRED AT", "EVENT", "NOTE", "DISCARDED IN", "FELL BACK IN", "PAYLOAD");
         for (Event event : events) {
             history.add(
                     event.version(),
                     event.occurredAt(),
                     event.type(),
                     event.erased() ? "erased" : event.deleted() ? "deleted" : "",
-                    traces.stream()
-                            .filter(trace -> trace.discardedVersions().contains(event.version()))
-                            .map(trace -> trace.delivery().child())
-                            .collect(Collectors.joining(", ")),
+                    children(traces, event, EventOutcome.State.DISCARDED),
+                    children(traces, event, EventOutcome.State.FELL_BACK),
                     payloads ? Json.oneLine(event.payload()) : "");
         }
 
@@ -121,9 +124,9 @@ final class TraceCommand implements Action {
                         ? "No delivery is known, because its events are gone."
                         : "Its events reach no child."));
         lines.addAll(causes);
-        lines.addAll(queueNotes(session, traces));
         lines.add("");
         lines.addAll(history.linesOr("Its events were pruned."));
+        lines.addAll(outcomeLines(traces, latest));
         session.output()
                 .result(
                         Json.object(
@@ -143,24 +146,53 @@ final class TraceCommand implements Action {
 
     private static String state(DeliveryTrace trace) {
         Inspector.Delivery.State state = trace.delivery().state();
-        if (trace.isDiscarded()) {
-            return "discarded";
-        }
-        return state == Inspector.Delivery.State.EXCLUDED && trace.isCaughtUp() ? "caught up" : Text.label(state);
+        String plain =
+                state == Inspector.Delivery.State.EXCLUDED && trace.isCaughtUp() ? "caught up" : Text.label(state);
+        return trace.summary().map(EventOutcome::label).orElse(trace.hasNoItem() ? "no item" : plain);
     }
 
-    /** A queue has applied an event once it has enqueued it, which says nothing about its consumers. */
-    private static List<String> queueNotes(Session session, List<DeliveryTrace> traces) {
-        return session.fanout().inspect().queues().stream()
-                .filter(queue -> queue.items() + queue.dead() > 0
-                        && traces.stream()
-                                .map(DeliveryTrace::delivery)
-                                .anyMatch(delivery ->
-                                        delivery.child().equals(queue.queue()) && delivery.appliedVersion() > 0))
-                .map(queue -> "For the queue " + queue.queue() + ", applied means enqueued. It has " + queue.items()
-                        + " waiting and " + queue.dead() + " dead items: "
-                        + session.command("queue depths", queue.queue()))
+    private static String children(List<DeliveryTrace> traces, Event event, EventOutcome.State state) {
+        return traces.stream()
+                .filter(trace -> trace.outcomes().stream()
+                        .anyMatch(one -> one.version() == event.version() && one.state() == state))
+                .map(trace -> trace.delivery().child())
+                .collect(Collectors.joining(", "));
+    }
+
+    /** Returns the outcomes of the listed events, and the current one of the child and of each instance. */
+    private List<EventOutcome> shown(DeliveryTrace trace, long latest) {
+        List<EventOutcome> current = trace.current();
+        return trace.outcomes().stream()
+                .filter(one -> one.version() > latest - limit || current.contains(one))
                 .toList();
+    }
+
+    private List<String> outcomeLines(List<DeliveryTrace> traces, long latest) {
+        Table table = new Table("VERSION", "CHILD", "INSTANCE", "OUTCOME", "AT", "CAUSE");
+        for (DeliveryTrace trace : traces) {
+            for (EventOutcome one : shown(trace, latest)) {
+                table.add(
+                        one.version() == 0 ? "" : one.version(),
+                        trace.delivery().child(),
+                        Objects.requireNonNullElse(one.instance(), ""),
+                        one.label(),
+                        Objects.requireNonNullElse(one.at(), ""),
+                        Text.summary(Objects.requireNonNullElse(one.cause(), ""), 200));
+            }
+        }
+        List<String> lines = table.linesOr("");
+        lines.add(0, "");
+        return lines.size() > 2 ? lines : List.of();
+    }
+
+    private static Map<String, Object> json(EventOutcome outcome) {
+        return Json.object(
+                "version", outcome.version(),
+                "instance", Optional.ofNullable(outcome.instance()),
+                "state", outcome.state(),
+                "attempts", outcome.attempts(),
+                "at", Optional.ofNullable(outcome.at()),
+                "cause", Optional.ofNullable(outcome.cause()));
     }
 
     private List<Event> lastEvents(Session session, EntityRef entity, long latest) {

@@ -93,6 +93,15 @@ class DiscardEventTest {
                         c -> c.of("strict-in")
                                 .projection(new Rebuildable(projection))
                                 .strictOrder());
+        builder.stream("orders", s -> s.entities("order").partitions(1))
+                .child(
+                        "charge",
+                        c -> c.of("orders")
+                                .filter(Filter.type("Throws"))
+                                .projection(projection)
+                                .maxAttempts(3)
+                                .retrySchedule(Duration.ofMillis(10))
+                                .fallback((event, cause) -> {}));
         node = builder.build();
         node.start();
     }
@@ -150,6 +159,26 @@ class DiscardEventTest {
     }
 
     @Test
+    void a_fallback_does_not_read_as_applied_or_caught_up() throws Exception {
+        append(EntityRef.of("order", "1"), "Throws");
+        eventually(() -> run("trace order 1 --json")
+                .json()
+                .at("/deliveries/0/state")
+                .asString()
+                .equals("fell_back"));
+        append(EntityRef.of("order", "1"), "Shipped");
+
+        eventually(() -> run("trace order 1").out().matches("(?s).*charge +fell back after 3 attempts +1\\s.*"));
+        assertThat(run("trace order 1").out())
+                .contains("FELL BACK IN")
+                .containsPattern(
+                        "1 +charge +fell back after 3 attempts +\\S+Z +java.lang.IllegalArgumentException: too long");
+        JsonNode outcome = run("trace order 1 --json --limit 1").json().at("/deliveries/0/outcomes/0");
+        assertThat(outcome.path("attempts").asInt()).isEqualTo(3);
+        assertThat(outcome.path("cause").asString()).contains("too long");
+    }
+
+    @Test
     void a_refusal_changes_nothing_and_says_why() throws Exception {
         EntityRef entity = EntityRef.of("refused", "1");
         append(entity, "Good");
@@ -188,17 +217,18 @@ class DiscardEventTest {
     }
 
     @Test
-    void a_child_that_missed_an_event_of_its_type_is_not_caught_up() throws Exception {
+    void the_events_of_a_discarded_entity_read_as_discarded() throws Exception {
         EntityRef entity = EntityRef.of("dropped", "1");
         park(entity, "Parks");
         run("parked discard dropped dropped 1 --yes").exits(0);
 
-        eventually(() -> run("trace dropped 1").out().matches("(?s).*dropped +excluded.*"));
+        eventually(() -> run("trace dropped 1").out().matches("(?s).*dropped +discarded +0.*"));
+        assertThat(run("trace dropped 1").out()).containsPattern("1 +dropped +discarded +\\S+Z +.*too long");
         assertThat(run("trace dropped 1 --json")
                         .json()
-                        .at("/deliveries/0/caughtUp")
-                        .asBoolean())
-                .isFalse();
+                        .at("/deliveries/0/discardedVersions")
+                        .toString())
+                .isEqualTo("[1]");
 
         append(entity, "Throws");
         eventually(() -> FAILED.contains("dropped"));

@@ -245,9 +245,10 @@ class PlantedFaultsTest {
                         .asInt())
                 .isEqualTo(1);
         assertThat(Run.of(Run.environment(database), "trace", "asset", "first").out())
-                .contains("0 waiting and 1 dead items");
+                .containsPattern("1 +hooks +billing +dead +\\S+Z +HTTP 410");
         assertThat(overview()).contains("<kbd>fanout queue dead hooks</kbd>");
-        assertThat(page("/entity", Map.of("type", "asset", "id", "first"))).contains("Enqueued", "open the queue");
+        assertThat(page("/entity", Map.of("type", "asset", "id", "first")))
+                .contains(">Dead<", "billing", "HTTP 410", "Open the queue");
 
         queue.discard(queue.dead("billing", 1));
         Run.of(Run.environment(database), "status").exits(0);

@@ -8,6 +8,7 @@ import dev.fanout.Inspector;
 import dev.fanout.ParkedEntity;
 import dev.fanout.Status;
 import dev.fanout.internal.bridge.DeliveryTrace;
+import dev.fanout.internal.store.EventOutcome;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -76,10 +77,14 @@ final class EntityPage {
 
     private static Model event(Exchange exchange, Event event, List<DeliveryTrace> traces) {
         List<String> missing = new ArrayList<>();
+        List<Model> outcomes = new ArrayList<>();
         for (DeliveryTrace trace : traces) {
-            if (trace.discardedVersions().contains(event.version())) {
-                missing.add(trace.delivery().child() + " (discarded)");
-            } else if (!trace.isCaughtUp() && trace.delivery().appliedVersion() < event.version()) {
+            List<Model> own = trace.outcomes().stream()
+                    .filter(one -> one.version() == event.version() && one.state() != EventOutcome.State.DONE)
+                    .map(one -> outcome(one).with("child", trace.delivery().child()))
+                    .toList();
+            outcomes.addAll(own);
+            if (own.isEmpty() && !trace.isCaughtUp() && trace.delivery().appliedVersion() < event.version()) {
                 missing.add(trace.delivery().child());
             }
         }
@@ -90,17 +95,36 @@ final class EntityPage {
                 .with("tombstone", event.deleted())
                 .with("at", Formats.time(event.occurredAt()))
                 .with("missing", String.join(", ", missing))
+                .withList("outcomes", outcomes)
                 .with("payload", exchange.payload(event));
     }
 
-    private static boolean isQueue(Snapshot snapshot, String name) {
-        return snapshot.topology().children().stream()
-                .anyMatch(child -> child.stored().name().equals(name) && child.kind() == Inspector.Kind.QUEUE);
+    /** Returns the values of the template {@code outcome}. */
+    static Model outcome(EventOutcome outcome) {
+        return new Model()
+                .with("instance", outcome.instance())
+                .with("version", outcome.version())
+                .with("label", outcome.label())
+                .with("at", Optional.ofNullable(outcome.at()).map(Formats::time))
+                .with(
+                        "cause",
+                        Optional.ofNullable(outcome.cause())
+                                .flatMap(cause -> cause.lines().findFirst()));
+    }
+
+    private static Badge badge(EventOutcome outcome) {
+        String label = Character.toUpperCase(outcome.label().charAt(0))
+                + outcome.label().substring(1);
+        return switch (outcome.state()) {
+            case DEAD, PARKED -> Badge.bad(label);
+            case DISCARDED, FELL_BACK -> Badge.warn(label);
+            case WAITING, CLAIMED -> Badge.info(label);
+            case DONE -> Badge.ok(label);
+        };
     }
 
     private static Model delivery(Exchange exchange, Snapshot snapshot, EntityRef entity, DeliveryTrace trace) {
         Inspector.Delivery delivery = trace.delivery();
-        boolean queue = isQueue(snapshot, delivery.child());
         boolean retried = trace.isWaiting()
                 && snapshot.status().allChildren().stream()
                         .filter(partition -> partition.child().equals(delivery.child()))
@@ -108,23 +132,28 @@ final class EntityPage {
                         .anyMatch(Status.Failure::current);
         String label = Formats.label(delivery.state());
         Badge badge = switch (delivery.state()) {
-            case APPLIED -> queue ? Badge.info("Enqueued") : Badge.ok(label);
+            case APPLIED -> Badge.ok(label);
             case PENDING, REBUILDING -> Badge.info(label);
             case PARKED -> Badge.bad(label);
-            case PAUSED -> Badge.warn(label);
+            case PAUSED, FELL_BACK -> Badge.warn(label);
             case EXCLUDED -> trace.isCaughtUp() ? Badge.ok("Caught up") : Badge.idle(label);
         };
         Optional<ParkedEntity> parked = delivery.state() == Inspector.Delivery.State.PARKED
                 ? exchange.fanout().children().parked(delivery.child(), entity)
                 : Optional.empty();
         Optional<String> failure = trace.failure(exchange.fanout().inspect(), entity);
+        badge = trace.summary().map(EntityPage::badge).orElse(trace.hasNoItem() ? Badge.idle("No item") : badge);
         badge = failure.isPresent() ? Badge.bad("Failing") : badge;
         return new Model()
                 .with("failure", failure.orElse(""))
                 .with("child", delivery.child())
                 .with("url", exchange.childUrl(delivery.child()))
-                .with("badge", (trace.isDiscarded() ? Badge.warn("Discarded") : badge).model())
-                .with("queueUrl", queue ? exchange.url("/queues", "name", delivery.child()) : "")
+                .with("badge", badge.model())
+                .withList(
+                        "outcomes",
+                        trace.current().stream().map(EntityPage::outcome).toList())
+                .with("noItem", trace.hasNoItem())
+                .with("queueUrl", trace.queue() ? exchange.url("/queues", "name", delivery.child()) : "")
                 .with("excluded", delivery.state() == Inspector.Delivery.State.EXCLUDED && !trace.isCaughtUp())
                 .with(
                         "retried",

@@ -78,8 +78,10 @@ final class ClaimTable {
 
     private final UndoLog undoLog;
     private final QueueTable queues;
+    private final OutcomeTable outcomes;
 
-    ClaimTable(UndoLog undoLog, QueueTable queues) {
+    ClaimTable(UndoLog undoLog, QueueTable queues, OutcomeTable outcomes) {
+        this.outcomes = outcomes;
         this.undoLog = undoLog;
         this.queues = queues;
     }
@@ -700,6 +702,8 @@ final class ClaimTable {
         boolean releases = entry.itemState() != ItemState.DEAD || holding.containsKey(entry.key());
         delete(entry.key());
         queues.countDiscardedItem(entry.item().instance());
+        outcomes.addDiscardedItem(
+                entry.item().instance(), entry.item().entityNo(), entry.item().version(), now);
         if (releases) {
             releaseNext(entry.item().instance(), entry.item().entityNo(), now);
         }

@@ -42,8 +42,10 @@ final class EntityTable {
     private final UndoLog undoLog;
     private final Sequence numbers;
     private final Sequence inserts;
+    private final OutcomeTable outcomes;
 
-    EntityTable(UndoLog undoLog) {
+    EntityTable(UndoLog undoLog, OutcomeTable outcomes) {
+        this.outcomes = outcomes;
         this.undoLog = undoLog;
         this.numbers = undoLog.sequence(1, UndoLog.AHEAD);
         this.inserts = undoLog.sequence(1, UndoLog.AHEAD);
@@ -129,10 +131,11 @@ final class EntityTable {
         return bySeq.isEmpty() ? 0 : bySeq.lastKey();
     }
 
-    /** Deletes an event, and its append's idempotency key if it is that append's first event. */
+    /** Deletes an event with its outcomes, and its append's idempotency key if it is that append's first event. */
     void remove(EventRow event) {
         undoLog.put(routesWhenPruned, event.entity(), routes(event.entity()));
         undoLog.remove(bySeq, event.seq());
+        outcomes.remove(event.entityNo(), event.version());
         undoLog.remove(events(event.entity()), event.version());
         undoLog.removeIf(keys, key -> key.entity().equals(event.entity()) && isOf(event, key));
     }

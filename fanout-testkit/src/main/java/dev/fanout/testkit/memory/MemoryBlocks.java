@@ -103,8 +103,14 @@ record MemoryBlocks(MemoryDatabase database, NodeConnection nodeConnection, Stor
                     .filter(row -> entity.isEmpty()
                             || entity.equals(database.entities.name(row.block().entityNo())))
                     .toList();
-            selected.forEach(
-                    row -> database.queues.unparked(row.block().instance(), table().unpark(row, discards, scheduled)));
+            for (BlockTable.BlockRow row : selected) {
+                long instance = row.block().instance();
+                row.events().keySet().stream()
+                        .limit(discards)
+                        .forEach(version -> database.outcomes.addDiscardedItem(
+                                instance, row.block().entityNo(), version, database.clock.instant()));
+                database.queues.unparked(instance, table().unpark(row, discards, scheduled));
+            }
             return (long) selected.size();
         });
     }

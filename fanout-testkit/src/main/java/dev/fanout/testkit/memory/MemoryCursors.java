@@ -100,6 +100,7 @@ final class MemoryCursors implements Cursors<MemoryTransaction> {
         requireDelivered(advance);
         if (GateCommits.isGateCommit(advance)) {
             writeGate(advance);
+            recordOutcomes(advance);
             return;
         }
         GateCommits.confirmed(advance).forEach((entity, version) -> require(hasReached(advance, entity, version)));
@@ -110,9 +111,23 @@ final class MemoryCursors implements Cursors<MemoryTransaction> {
         if (advance.to().counts().lost() > advance.from().counts().lost()) {
             database.layout.markLoss(advance.attachment());
         }
+        recordOutcomes(advance);
         database.parked.advance(advance, database.clock.instant(), database.entities, database.log);
         database.queues.advance(advance, database.clock.instant(), database.entities, database.log);
         publish(forwarded);
+    }
+
+    private void recordOutcomes(Checkpoint advance) {
+        for (GivenUp event : advance.parking().givenUp()) {
+            boolean erased = database.erasures.version(event.entityNo()) >= event.version();
+            database.outcomes.add(
+                    new OutcomeTable.Key(
+                            event.entityNo(),
+                            event.version(),
+                            advance.attachment().no(),
+                            0),
+                    database.parked.outcome(advance.attachment(), event, erased, database.clock.instant()));
+        }
     }
 
     private void writeGate(Checkpoint advance) {

@@ -46,7 +46,8 @@ public final class MemoryDatabase {
     final Clock clock;
     final UndoLog undoLog = new UndoLog();
     final Transactions transactions = new Transactions(this);
-    final EntityTable entities = new EntityTable(undoLog);
+    final OutcomeTable outcomes = new OutcomeTable(undoLog);
+    final EntityTable entities = new EntityTable(undoLog, outcomes);
     final ErasureTable erasures = new ErasureTable(undoLog);
     final RebuildRequestTable rebuildRequests = new RebuildRequestTable(undoLog);
     final OutboxTable outbox;
@@ -65,7 +66,7 @@ public final class MemoryDatabase {
     final RateLimitTable rateLimits = new RateLimitTable(undoLog);
     final TimerTable timers = new TimerTable(undoLog);
     final QueueTable queues = new QueueTable(undoLog);
-    final ClaimTable claims = new ClaimTable(undoLog, queues);
+    final ClaimTable claims = new ClaimTable(undoLog, queues, outcomes);
     final RebuildTable rebuilds = new RebuildTable(undoLog);
     final Map<String, List<MemoryDocumentChanges.ChangeRow>> documentChanges = new HashMap<>();
     final ApplicationTable rows = new ApplicationTable(undoLog);

@@ -62,6 +62,7 @@ final class MemoryErasures implements Erasures {
             tx.commit(true, () -> {
                 record(entity, row);
                 database.audits.erase(entity);
+                database.outcomes.removeCauses(row.no());
                 database.timers.removeIf(timer -> timer.timer().entity().equals(entity));
                 database.entities.rewrite(
                         entity,

@@ -7,9 +7,11 @@ import dev.fanout.internal.store.AttemptLimit;
 import dev.fanout.internal.store.Cursors.Blocked;
 import dev.fanout.internal.store.Cursors.Checkpoint;
 import dev.fanout.internal.store.Cursors.Freed;
+import dev.fanout.internal.store.Cursors.GivenUp;
 import dev.fanout.internal.store.Cursors.ParkedRecord;
 import dev.fanout.internal.store.Erasures;
 import dev.fanout.internal.store.EventAttempts.Count;
+import dev.fanout.internal.store.EventOutcome;
 import dev.fanout.internal.store.FilterHistories.Rejections;
 import dev.fanout.internal.store.Layout;
 import dev.fanout.internal.store.Leases;
@@ -60,6 +62,9 @@ final class ParkedTable {
     private final Map<ParkedKey, Integer> otherFailures = new HashMap<>();
 
     private final Map<ParkedKey, Tally> counts = new HashMap<>();
+
+    /** The failures of each entity's event when it was handed to the fallback. */
+    private final Map<ParkedKey, Integer> fallbackAttempts = new HashMap<>();
 
     private final Map<Integer, AttemptLimit> limits = new HashMap<>();
 
@@ -245,8 +250,24 @@ final class ParkedTable {
             undoLog.removeIf(events(parkedKey), version -> version <= freed.version());
             if (freed.unblocked()) {
                 undoLog.remove(entities, parkedKey);
+                undoLog.remove(fallbackAttempts, parkedKey);
             }
         }
+    }
+
+    /** Returns an event's outcome, with the failure for which its entity is parked. */
+    EventOutcome outcome(Layout.Attachment attachment, GivenUp event, boolean erased, Instant now) {
+        ParkedKey key = new ParkedKey(attachment.no(), event.entityNo());
+        ParkedRow row = entities.get(key);
+        if (row == null || row.cause().version() != event.version()) {
+            return new EventOutcome(null, event.version(), event.state(), 0, now, null);
+        }
+        Tally count = Objects.requireNonNull(counts.get(key));
+        boolean fellBack = event.state() == EventOutcome.State.FELL_BACK;
+        int attempts = Math.min(count.failures(), fallbackAttempts.getOrDefault(key, Integer.MAX_VALUE));
+        String cause = fellBack ? count.summary() : row.cause().cause().split("\n", -1)[0];
+        return new EventOutcome(
+                null, event.version(), event.state(), fellBack ? attempts : 0, now, erased ? null : cause);
     }
 
     private void park(Checkpoint checkpoint, ParkedRecord parkedEvent, Instant now, EntityTable stored, LogTable log) {
@@ -510,6 +531,7 @@ final class ParkedTable {
                                 count.failures(),
                                 row.cause().cause().split("\n", -1)[0],
                                 count.undecidedSince()));
+                undoLog.put(fallbackAttempts, key, count.failures());
                 undoLog.put(otherFailures, key, 0);
                 undoLog.remove(scheduledRetries, key);
                 ParkedRow retried = row.retryable(true, request);

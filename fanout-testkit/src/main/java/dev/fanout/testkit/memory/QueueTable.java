@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.BiPredicate;
@@ -369,6 +370,16 @@ final class QueueTable {
     boolean hasReceived(long instance, long entityNo) {
         DeliveryKey any = new DeliveryKey(instance, entityNo, 0);
         return receipts.containsKey(any) || !isNewer(any);
+    }
+
+    /** Returns the newest version of an entity that was enqueued for an instance; 0 if only a receipt is left. */
+    OptionalLong newestDelivered(long instance, long entityNo) {
+        DeliveryKey any = new DeliveryKey(instance, entityNo, 0);
+        DeliveryKey newest = delivered.floorKey(new DeliveryKey(instance, entityNo, Long.MAX_VALUE));
+        if (newest != null && newest.isOfSameQueue(any)) {
+            return OptionalLong.of(newest.version());
+        }
+        return receipts.containsKey(any) ? OptionalLong.of(0) : OptionalLong.empty();
     }
 
     void removeReceipts(long entityNo) {

@@ -44,8 +44,12 @@ record DeliverySession(int backend, long deadlockMillis, String role, String com
         }
         long entity = advance.gates().keySet().stream().findFirst().orElse(-1L);
         LogRecord last = advance.last().orElse(null);
-        try (NamedStatement call = storeContext.prepare(connection, "cursor/end-delivery", "cursor/commit-gate")) {
+        try (NamedStatement call = advance.parking().givenUp().isEmpty()
+                ? storeContext.prepare(connection, "cursor/end-delivery", "cursor/commit-gate")
+                : storeContext.prepare(
+                        connection, "cursor/end-delivery", "cursor/record-outcomes", "cursor/commit-gate")) {
             closing.bind(call);
+            FullCheckpointCall.bindOutcomes(call, advance);
             call.set("resource", advance.lease().resource())
                     .set("node", advance.lease().node())
                     .set("token", advance.lease().token())

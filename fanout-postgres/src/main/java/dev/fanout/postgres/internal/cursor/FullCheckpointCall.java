@@ -6,6 +6,7 @@ import dev.fanout.internal.store.Cursors.Blocked;
 import dev.fanout.internal.store.Cursors.Checkpoint;
 import dev.fanout.internal.store.Cursors.Forward;
 import dev.fanout.internal.store.Cursors.Freed;
+import dev.fanout.internal.store.Cursors.GivenUp;
 import dev.fanout.internal.store.Cursors.ParkedRecord;
 import dev.fanout.internal.store.GateCommits;
 import dev.fanout.internal.store.StaleStateException;
@@ -92,6 +93,7 @@ final class FullCheckpointCall {
         addIf(recordsLoss(), "cursor/mark-rebuild", names);
         names.add("cursor/advance-one");
         addIf(!confirmed.isEmpty(), "cursor/assert-gates", names);
+        addIf(!checkpoint.parking().givenUp().isEmpty(), "cursor/record-outcomes", names);
         addIf(!blocked.isEmpty(), "cursor/park-entities", names);
         addIf(!parked.isEmpty(), "cursor/park-events", names);
         addIf(!forwarded.isEmpty(), "cursor/forward", names);
@@ -145,6 +147,7 @@ final class FullCheckpointCall {
                     .add(confirmed.stream().mapToLong(Map.Entry::getValue).toArray())
                     .add(checkpoint.attachment().no());
         }
+        bindOutcomes(parameters, checkpoint);
         bindParked(parameters);
         if (!forwarded.isEmpty()) {
             List<Route> routes = forwarded.stream().map(Forward::route).toList();
@@ -155,6 +158,18 @@ final class FullCheckpointCall {
             bindFreed(parameters);
         }
         enqueued.bind(parameters);
+    }
+
+    /** Binds {@code record-outcomes.sql}, if the checkpoint needs it. */
+    static void bindOutcomes(Parameters parameters, Checkpoint checkpoint) throws SQLException {
+        List<GivenUp> givenUp = checkpoint.parking().givenUp();
+        if (!givenUp.isEmpty()) {
+            parameters
+                    .set("attachment", checkpoint.attachment().no())
+                    .setLongs("entities", givenUp, GivenUp::entityNo)
+                    .setLongs("versions", givenUp, GivenUp::version)
+                    .setTexts("outcomes", givenUp, one -> one.state().name());
+        }
     }
 
     private void bindParked(Parameters parameters) throws SQLException {

@@ -2,7 +2,7 @@
 -- which may be a discard.
 -- Reads, writes: parked_entity by a range of the primary key · Locks: the rows that change, in the order of park-entities.sql
 update ${schema}.parked_entity b
-   set summary = pg_catalog.split_part(b.cause, pg_catalog.chr(10), 1),
+   set summary = pg_catalog.split_part(b.cause, pg_catalog.chr(10), 1), fallback_attempts = b.event_attempts,
        retryable_attempt = b.attempts, automatic_attempt = b.attempts, other_failures = 0, scheduled_retries = 0,
        wish = coalesce(b.wish, 'REQUEUE'), wish_up_to = coalesce(b.wish_up_to, b.version),
        asks = b.asks + (b.wish is null)::integer, asked_at = coalesce(b.asked_at, pg_catalog.clock_timestamp())

@@ -2,7 +2,7 @@
 -- A null :id means all entities. :discards is the number of an entity's oldest events to discard.
 -- Unless :scheduled is true, the entities' retry schedule starts afresh.
 -- Returns the number of entities.
--- Reads: entity by primary key · Writes: queue_block, queue_undecided, queue_instance · Locks: those rows
+-- Reads: entity by primary key · Writes: queue_block, queue_undecided, queue_instance, event_outcome · Locks: those rows
 -- MUST follow lock-instance.sql in the same transaction: the change number that owners poll for is allocated under the queue
 -- lock.
 with request as materialized (
@@ -24,7 +24,11 @@ with request as materialized (
 ), deleted_events as (
     delete from ${schema}.queue_undecided u using bounds b
      where u.instance = b.instance and u.entity_no = b.entity_no and u.version <= b.up_to
-    returning u.version
+    returning u.instance, u.entity_no, u.version
+), recorded as (
+    insert into ${schema}.event_outcome (entity_no, version, instance, outcome)
+    select d.entity_no, d.version, d.instance, 'DISCARDED' from deleted_events d
+    on conflict do nothing
 ), changed as (
     update ${schema}.queue_instance i
        set change = pg_catalog.nextval('${schema}.queue_change'), discarded = i.discarded + (select count(*) from deleted_events)

@@ -2,7 +2,7 @@
 -- incomplete. It protects the same events as prune-history.sql, and also those of the given streams.
 -- Parameters: 1 cutoff time (microseconds) · 2 streams whose history is needed (integer[]) · 3 seq to start after · 4 events to examine
 -- Reads: event by a range of its primary key. If an expired event has a successor: all of the tables in pruning-guards.sql, but
---   log and outbox only if such an event is not kept individually · Writes: event, timer, pruned, pruned_type · Locks: those rows
+--   log and outbox only if such an event is not kept individually · Writes: event, event_outcome, timer, pruned, pruned_type · Locks: those rows
 -- Returns how many were removed, the seq to continue after, whether more expired events may follow, and the needed streams that have
 --   expired events in this batch.
 -- MUST be one statement: in a single snapshot, a committed event is in the outbox, in the log, or has left both. The scan stops at the
@@ -34,7 +34,7 @@ with recursive given as materialized (
 ), removed as (
     delete from ${schema}.event e where e.seq = any (array(select c.seq from candidate c where not c.in_transit))
     returning e.streams, e.entity_no, e.version, e.deleted, e.type
-), ${include:outdated-timers}, ${include:pruned-types}, recorded as (
+), ${include:outdated-timers}, ${include:pruned-outcomes}, ${include:pruned-types}, recorded as (
     insert into ${schema}.pruned as p (stream, before)
     select distinct s.no, (select g.cutoff from given g)
       from removed r cross join lateral unnest(r.streams) s (no)

@@ -1,5 +1,5 @@
 -- Deletes old events, and records that the history of their streams is incomplete.
--- Reads: event by a range of its primary key; log, outbox, parked_event, queue_item, queue_held, queue_undecided and tenant_log, all of them · Writes: event, timer, pruned, pruned_type
+-- Reads: event by a range of its primary key; log, outbox, parked_event, queue_item, queue_held, queue_undecided and tenant_log, all of them · Writes: event, event_outcome, timer, pruned, pruned_type
 -- Locks: those rows
 -- Returns how many were removed, and the highest seq among them.
 -- MUST be one statement: in a single snapshot, a committed event is in the outbox, in the log, or has left both.
@@ -22,7 +22,7 @@ with recursive ${include:ended-sets}, ${include:pruning-guards}, old as material
 ), removed as (
     delete from ${schema}.event e where e.seq = any (array(select o.seq from old o))
     returning e.seq, e.streams, e.entity_no, e.version, e.deleted, e.type
-), ${include:outdated-timers}, ${include:pruned-types}, recorded as (
+), ${include:outdated-timers}, ${include:pruned-outcomes}, ${include:pruned-types}, recorded as (
     insert into ${schema}.pruned as p (stream, before)
     select distinct s.no, timestamptz 'epoch' + :cutoff_micros::bigint * interval '1 microsecond'
       from removed r cross join lateral unnest(r.streams) s (no)

@@ -11,7 +11,7 @@ select n.privilege || ' on ' || n.what as missing
            ('select', 'gate'), ('insert', 'gate'), ('delete', 'gate'),
            ('select', 'failure'), ('insert', 'failure'), ('update', 'failure'), ('delete', 'failure'),
            ('select', 'parked_event'), ('insert', 'parked_event'), ('update', 'parked_event'), ('delete', 'parked_event'),
-           ('select', 'event_discard'), ('select', 'progress'), ('select', 'backlog'),
+           ('select', 'event_discard'), ('insert', 'event_outcome'), ('select', 'progress'), ('select', 'backlog'),
            ('select', 'rebuild'), ('insert', 'rebuild'), ('update', 'rebuild'), ('delete', 'rebuild'),
            ('select', 'rebuild_request'), ('update', 'rebuild_request'),
            ('select', 'rebuild_place'), ('insert', 'rebuild_place'), ('delete', 'rebuild_place'), ('select', 'pruned'),

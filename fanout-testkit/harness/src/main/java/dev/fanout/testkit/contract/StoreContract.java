@@ -204,6 +204,15 @@ public abstract class StoreContract<T> {
         }
     }
 
+    /** The outcomes of events, and the states of queue items. */
+    @Nested
+    class EventOutcomes extends EventOutcomeContract<T> {
+        @Override
+        Harness<T> newHarness() throws Exception {
+            return harness();
+        }
+    }
+
     /** Deaths of a lease's owners. */
     @Nested
     class NotingCrashes extends CrashNoteContract<T> {

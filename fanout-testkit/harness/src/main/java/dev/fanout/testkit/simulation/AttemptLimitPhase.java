@@ -17,6 +17,7 @@ import dev.fanout.Settings;
 import dev.fanout.Status;
 import dev.fanout.StoreUnavailableException;
 import dev.fanout.TransactionalProjection;
+import dev.fanout.internal.bridge.DeliveryTrace;
 import dev.fanout.internal.bridge.HandlerEntry;
 import dev.fanout.internal.store.Cursors.Blocked;
 import dev.fanout.internal.store.Storage;
@@ -137,6 +138,11 @@ final class AttemptLimitPhase {
             model.check(operator.status().children().stream()
                     .mapToLong(Status.Child::discarded)
                     .sum());
+            for (int i = 0; i < ENTITIES; i++) {
+                EntityRef entity = EntityRef.of("order", "o" + i);
+                DeliveryTrace.read(operator.inspect(), entity)
+                        .forEach(trace -> model.checkOutcomes(entity, trace.outcomes(), isTransactional));
+            }
         }
     }
 

@@ -3,6 +3,7 @@ package dev.fanout.testkit.simulation;
 
 import dev.fanout.EntityRef;
 import dev.fanout.Event;
+import dev.fanout.internal.store.EventOutcome;
 import dev.fanout.testkit.memory.MemoryDatabase;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import java.util.ArrayList;
@@ -197,6 +198,31 @@ final class AttemptModel {
     private boolean hasEffect(Entry entry) {
         List<String> effects = effects(entry.entity);
         return effects.contains("a" + entry.version) || effects.contains("f" + entry.version);
+    }
+
+    /** Checks at the end that an entity's trace tells what has happened to each of its events. */
+    void checkOutcomes(EntityRef entity, List<EventOutcome> outcomes, boolean isTransactional) {
+        for (Entry entry : entriesOf(entity)) {
+            EventOutcome outcome = outcomes.stream()
+                    .filter(one -> one.version() == entry.version)
+                    .findFirst()
+                    .orElse(null);
+            boolean fellBack = effects(entity).contains("f" + entry.version);
+            boolean isTrue;
+            if (outcome == null) {
+                // Without a transaction, an erasure can overtake the checkpoint of a fallback.
+                isTrue = fellBack ? entry.isErased && !isTransactional : hasEffect(entry) || entry.isErased;
+            } else if (outcome.state() == EventOutcome.State.DISCARDED) {
+                isTrue = entry.mayBeDiscarded && !(fellBack && isTransactional);
+            } else {
+                isTrue = fellBack
+                        && (entry.isErased || entry.crashes > 0 || outcome.attempts() == entry.storedFailures.size());
+            }
+            expect.accept(isTrue, "the trace tells the outcome of " + entry + ", and not " + outcome);
+            expect.accept(
+                    outcome == null || !entry.isErased || outcome.cause() == null,
+                    "an erasure removes the cause of " + entry);
+        }
     }
 
     /** Checks the end, given the number of events that the status counts as discarded. */

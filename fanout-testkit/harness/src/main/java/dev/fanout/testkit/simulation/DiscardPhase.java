@@ -10,6 +10,8 @@ import dev.fanout.Fanout;
 import dev.fanout.OutageException;
 import dev.fanout.Outcome;
 import dev.fanout.Status;
+import dev.fanout.internal.bridge.DeliveryTrace;
+import dev.fanout.internal.store.EventOutcome;
 import dev.fanout.testkit.memory.MemoryDatabase;
 import dev.fanout.testkit.memory.MemoryStore;
 import dev.fanout.testkit.memory.MemoryTransaction;
@@ -140,6 +142,10 @@ final class DiscardPhase {
                                 .allMatch(rebuild -> rebuild.state().isOver());
             });
             check(api.status().children().get(0));
+            List<Long> traced = DeliveryTrace.read(api.inspect(), TICKET).get(0).versions(EventOutcome.State.DISCARDED);
+            expect(
+                    traced.equals(discarded ? List.of(poison) : List.of()),
+                    "the trace shows exactly that discard: " + traced);
         }
     }
 
