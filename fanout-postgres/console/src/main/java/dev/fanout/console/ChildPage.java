@@ -89,6 +89,7 @@ final class ChildPage {
                                 .map(partition -> partition(partition, problems))
                                 .toList());
         if (attached) {
+            model.with("fallbacks", FallbackList.model(exchange, name));
             addRateLimits(model);
             addParked(model);
             addRebuild(model, status);
