@@ -47,7 +47,7 @@ record DeliverySession(int backend, long deadlockMillis, String role, String com
         try (NamedStatement call = advance.parking().givenUp().isEmpty()
                 ? storeContext.prepare(connection, "cursor/end-delivery", "cursor/commit-gate")
                 : storeContext.prepare(
-                        connection, "cursor/end-delivery", "cursor/record-outcomes", "cursor/commit-gate")) {
+                        connection, "cursor/end-delivery", FullCheckpointCall.RECORD_OUTCOMES, "cursor/commit-gate")) {
             closing.bind(call);
             FullCheckpointCall.bindOutcomes(call, advance);
             call.set("resource", advance.lease().resource())

@@ -41,6 +41,9 @@ final class FullCheckpointCall {
         void bind(Parameters parameters) throws SQLException;
     }
 
+    /** A gate commit runs this statement too. */
+    static final String RECORD_OUTCOMES = "cursor/record-outcomes";
+
     private final StoreContext storeContext;
     private final Checkpoint checkpoint;
     private final MultiCheckpointCall cursor;
@@ -93,7 +96,7 @@ final class FullCheckpointCall {
         addIf(recordsLoss(), "cursor/mark-rebuild", names);
         names.add("cursor/advance-one");
         addIf(!confirmed.isEmpty(), "cursor/assert-gates", names);
-        addIf(!checkpoint.parking().givenUp().isEmpty(), "cursor/record-outcomes", names);
+        addIf(!checkpoint.parking().givenUp().isEmpty(), RECORD_OUTCOMES, names);
         addIf(!blocked.isEmpty(), "cursor/park-entities", names);
         addIf(!parked.isEmpty(), "cursor/park-events", names);
         addIf(!forwarded.isEmpty(), "cursor/forward", names);
@@ -160,7 +163,7 @@ final class FullCheckpointCall {
         enqueued.bind(parameters);
     }
 
-    /** Binds {@code record-outcomes.sql}, if the checkpoint needs it. */
+    /** Binds {@link #RECORD_OUTCOMES}, if the checkpoint needs it. */
     static void bindOutcomes(Parameters parameters, Checkpoint checkpoint) throws SQLException {
         List<GivenUp> givenUp = checkpoint.parking().givenUp();
         if (!givenUp.isEmpty()) {
