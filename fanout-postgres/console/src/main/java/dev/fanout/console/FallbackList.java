@@ -60,7 +60,8 @@ final class FallbackList {
     }
 
     private static String olderUrl(Exchange exchange, String handler, Parked.Position last) {
-        return exchange.childUrl(handler) + "&fallbackAt=" + last.parkedAt().getEpochSecond() + "&fallbackNanos="
-                + last.parkedAt().getNano() + "&fallbackEntity=" + last.entityNo() + "#fallbacks";
+        Instant at = last.parkedAt();
+        String position = "&fallbackAt=" + at.getEpochSecond() + "&fallbackNanos=" + at.getNano();
+        return exchange.childUrl(handler) + position + "&fallbackEntity=" + last.entityNo() + "#fallbacks";
     }
 }
