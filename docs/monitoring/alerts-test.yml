@@ -519,7 +519,7 @@ tests:
       - alertname: FanoutEventsLost
         eval_time: 30m
         exp_alerts: &a13
-          - exp_labels: {job: "shop", child: "search", severity: "critical"}
+          - exp_labels: {job: "shop", child: "search", severity: "warning"}
             exp_annotations:
               summary: "search lost events"
               description: Run fanout rebuild search. Only a child without dropBehind keeps its unread events.

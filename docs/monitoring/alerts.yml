@@ -45,10 +45,11 @@ groups:
           summary: "Lane {{ $labels.lane }} is not publishing"
           description: Run fanout status for the state of the relay.
 
+      # A child with dropBehind expects losses. Any other loss also raises FanoutErrorReported.
       - alert: FanoutEventsLost
         expr: sum by (job, child) (increase(fanout_deliveries_total{outcome="lost"}[15m])) > 0
         labels:
-          severity: critical
+          severity: warning
         annotations:
           summary: "{{ $labels.child }} lost events"
           description: Run fanout rebuild {{ $labels.child }}. Only a child without dropBehind keeps its unread events.

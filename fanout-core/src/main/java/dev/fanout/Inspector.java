@@ -343,22 +343,22 @@ public interface Inspector {
     List<Status.Problem> problems(Status status);
 
     /**
-     * Returns the worst severity among the {@link #problems}. Alert on this: unlike {@link Status#isHealthy()}, it covers
-     * lost events, parked events and dead items.
+     * Returns the worst severity among the {@link #problems}.
      *
      * @param status a recent result of {@link Fanout#status()} or {@link #observeStatus()}
-     * @return the worst severity; empty if there is no problem
+     * @return the worst severity, which can be advice; empty if there is no problem
      */
     default Optional<Status.Severity> worstSeverity(Status status) {
         return problems(status).stream().map(Status.Problem::severity).max(Comparator.naturalOrder());
     }
 
     /**
-     * Returns whether a problem is advice about a declaration, such as a child's filter or a missing index. A correct
-     * application can have advice, and a new release can add some, so no probe counts it.
+     * Returns whether a problem is {@linkplain Status.Severity#ADVICE advice}.
      *
      * @param problem one of the {@link #problems}
-     * @return true for advice; false for a fault, and for the application's own kinds
+     * @return true if that is its severity
      */
-    boolean isAdvice(Status.Problem problem);
+    default boolean isAdvice(Status.Problem problem) {
+        return problem.severity() == Status.Severity.ADVICE;
+    }
 }

@@ -24,6 +24,7 @@ import java.util.stream.Stream;
  *     the new generations of blue/green rebuilds
  * @param problems the problems that any process has {@linkplain Fanout#report reported}, errors first.
  *     {@link Inspector#problems} adds those that follow from the rest of the status
+ * @param healthy whether no problem is an error; see {@link #isHealthy()}
  */
 public record Status(
         List<Lane> lanes,
@@ -31,7 +32,8 @@ public record Status(
         Optional<Instant> historyFrom,
         boolean deaf,
         List<Child> otherChildren,
-        List<Problem> problems) {
+        List<Problem> problems,
+        boolean healthy) {
 
     /** Classifies a lag by its age and trend. */
     public enum State {
@@ -126,8 +128,14 @@ public record Status(
      */
     public record Failure(Instant at, String cause, boolean current) {}
 
-    /** How urgent a {@link Problem} is. */
+    /** How urgent a {@link Problem} is, in ascending order. */
     public enum Severity {
+        /**
+         * A correct application can have it because of what it declares, such as a query that lacks an index.
+         *
+         * @since 0.13.0
+         */
+        ADVICE,
         /** An operator should act, but no data is wrong or undeliverable yet. */
         WARNING,
         /** Data is lost, wrong or undeliverable, until it is repaired or an operator accepts it. */
@@ -202,6 +210,34 @@ public record Status(
     }
 
     /**
+     * Creates a status that is healthy unless a lag is stuck or one of the problems is an error.
+     *
+     * @param lanes each lane
+     * @param children each partition of each child that this process can run
+     * @param historyFrom the time before which history was pruned
+     * @param deaf whether the LISTEN connection is lost
+     * @param otherChildren each partition of the remaining children
+     * @param problems the reported problems
+     */
+    public Status(
+            List<Lane> lanes,
+            List<Child> children,
+            Optional<Instant> historyFrom,
+            boolean deaf,
+            List<Child> otherChildren,
+            List<Problem> problems) {
+        this(
+                lanes,
+                children,
+                historyFrom,
+                deaf,
+                otherChildren,
+                problems,
+                !isStuck(lanes, children, otherChildren)
+                        && problems.stream().noneMatch(problem -> problem.severity() == Severity.ERROR));
+    }
+
+    /**
      * Returns all attached children, whichever process declares them.
      *
      * @return {@link #children()}, then {@link #otherChildren()}
@@ -232,33 +268,31 @@ public record Status(
     }
 
     /**
-     * Returns whether delivery is making progress: no lag is stuck, each lane has a relay that polls, and this process
-     * has not {@linkplain #deaf() lost its LISTEN connection}. This covers {@linkplain #allChildren() all children}. A
-     * child that no live node has been able to run for the length of a lease is stuck, even if no event waits for it.
+     * Returns whether delivery is {@linkplain State#STUCK stuck} in a lane or in any of {@link #allChildren()}. A lane is
+     * also stuck if no relay polls it, and a child if no live node has been able to run it for the length of a lease. Use
+     * this for a probe that must not stop the deploy of a fix.
      *
-     * @return true if nothing is stuck and no {@linkplain #problems() problem} is an error
-     *     {@linkplain #probeSeverity for probes}. This ignores parked events, lost records and needed rebuilds, so alert
-     *     on {@link Inspector#worstSeverity} instead
+     * @return true if a lag is stuck; parked events and dead items do not count
+     * @since 0.13.0
      */
-    public boolean isHealthy() {
-        return !deaf
-                && problems.stream().noneMatch(problem -> ProbeSeverities.ofReported(problem) == Severity.ERROR)
-                && Stream.concat(
-                                lanes.stream().map(Lane::lag),
-                                allChildren().stream().map(Child::lag))
-                        .noneMatch(lag -> lag.state() == State.STUCK);
+    public boolean isStuck() {
+        return isStuck(lanes, children, otherChildren);
+    }
+
+    private static boolean isStuck(List<Lane> lanes, List<Child> children, List<Child> otherChildren) {
+        return Stream.concat(
+                        lanes.stream().map(Lane::lag),
+                        Stream.concat(children.stream(), otherChildren.stream()).map(Child::lag))
+                .anyMatch(lag -> lag.state() == State.STUCK);
     }
 
     /**
-     * Returns the severity with which a problem counts in {@link #isHealthy()}, in the gauges of reported problems and in
-     * the exit code of {@code fanout status}. It stays the same when a release changes the severity of a kind, so that an
-     * upgrade does not fail a probe. For the application's own kinds, it is the reported severity. Probes leave out
-     * {@linkplain Inspector#isAdvice advice}.
+     * Returns whether none of the {@link Inspector#problems} was an error when this status was read.
      *
-     * @param problem one of {@link #problems()}, or of the {@link Inspector#problems} of this status
-     * @return the severity for probes
+     * @return false if delivery {@linkplain #isStuck() is stuck}, an entity is parked for good, an item is dead, a child
+     *     needs a rebuild, or there is any other error; warnings and advice do not count
      */
-    public Severity probeSeverity(Problem problem) {
-        return problems.contains(problem) ? ProbeSeverities.ofReported(problem) : ProbeSeverities.ofFound(problem);
+    public boolean isHealthy() {
+        return healthy;
     }
 }

@@ -215,8 +215,8 @@ public final class Doctor {
      * @param severity how urgent it is
      * @param problem what is wrong
      * @param remedy what to do: one line of advice, then any SQL statements or commands, one per line
-     * @param advice whether a correct installation can have it, such as an asynchronous standby, a paused child or
-     *     {@linkplain dev.fanout.Inspector#isAdvice advice about a declaration}. A probe should not count it
+     * @param advice whether a correct installation can have it, such as an asynchronous standby or
+     *     {@linkplain dev.fanout.Status.Severity#ADVICE advice about a declaration}. A probe should not count it
      */
     public record Finding(Check check, Severity severity, String problem, String remedy, boolean advice) {
 

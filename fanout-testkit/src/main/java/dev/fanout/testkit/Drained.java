@@ -3,6 +3,7 @@ package dev.fanout.testkit;
 
 import dev.fanout.Fanout;
 import dev.fanout.Status;
+import dev.fanout.internal.bridge.EngineAccess;
 import dev.fanout.testkit.internal.SearchIndexes;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -30,14 +31,14 @@ public final class Drained {
      *     their causes, and ends with the last status
      */
     public static Status await(Fanout<?> fanout, Duration timeout) {
-        AtomicReference<Status> last = new AtomicReference<>(fanout.status());
+        AtomicReference<Status> last = new AtomicReference<>(EngineAccess.lag(fanout));
         try {
             Awaitility.await()
                     .pollDelay(Duration.ZERO)
                     .pollInterval(POLL_INTERVAL)
                     .atMost(timeout)
                     .until(() -> {
-                        Status now = fanout.status();
+                        Status now = EngineAccess.lag(fanout);
                         last.set(now);
                         return now.isDrained();
                     });
@@ -48,7 +49,7 @@ public final class Drained {
                     timedOut);
         }
         SearchIndexes.refresh(fanout);
-        return Objects.requireNonNull(last.get());
+        return EngineAccess.withHealth(fanout, Objects.requireNonNull(last.get()));
     }
 
     /**

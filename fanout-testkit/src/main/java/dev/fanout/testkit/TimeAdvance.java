@@ -167,14 +167,14 @@ final class TimeAdvance {
      * checked before and after the timers, and must not have moved.
      */
     private boolean isSettled() {
-        List<Status> before = engines.stream().map(Fanout::status).toList();
+        List<Status> before = engines.stream().map(EngineAccess::lag).toList();
         boolean wasIdle = areWorkersIdle();
         stored.suspendDeferrals(true); // also those of the calls that have just ended
         snapshot = stored.read();
         if (!wasIdle || !areWorkersIdle() || dueTimers() > 0) {
             return false;
         }
-        List<Status> after = engines.stream().map(Fanout::status).toList();
+        List<Status> after = engines.stream().map(EngineAccess::lag).toList();
         childFails = children(after).anyMatch(this::fails);
         return Stream.concat(before.stream(), after.stream()).allMatch(this::isCaughtUp)
                 && positions(before).equals(positions(after));

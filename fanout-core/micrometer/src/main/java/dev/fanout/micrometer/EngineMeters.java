@@ -159,14 +159,8 @@ final class EngineMeters {
             Status status, List<Status.Problem> found, List<Queue.Statistics> statistics, List<Limit> limits) {
         if (!closed) {
             listenDown = status.deaf();
-            Predicate<Status.Problem> isFault = Predicate.not(inspector.get()::isAdvice);
-            reported = status.problems().stream()
-                    .filter(isFault)
-                    .map(status::probeSeverity)
-                    .toList();
-            diagnosed = found.stream()
-                    .filter(isFault.or(problem -> problem.severity() == Status.Severity.ERROR))
-                    .toList();
+            reported = status.problems().stream().map(Status.Problem::severity).toList();
+            diagnosed = found;
             orderBroken = status.problems().stream()
                     .filter(problem -> problem.kind().equals("order_broken"))
                     .map(problem -> problem.subject().replaceFirst("@.*", ""))
@@ -260,7 +254,11 @@ final class EngineMeters {
             return Double.NaN;
         }
         return diagnosed.stream()
-                .mapToInt(problem -> problem.severity() == Status.Severity.ERROR ? 2 : 1)
+                .mapToInt(problem -> switch (problem.severity()) {
+                    case ADVICE -> 0;
+                    case WARNING -> 1;
+                    case ERROR -> 2;
+                })
                 .max()
                 .orElse(0);
     }

@@ -4,6 +4,7 @@ package dev.fanout.micrometer;
 import dev.fanout.Fanout;
 import dev.fanout.FanoutBuilder;
 import dev.fanout.FanoutListener;
+import dev.fanout.internal.bridge.EngineAccess;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tag;
 import io.micrometer.core.instrument.Tags;
@@ -78,7 +79,7 @@ public final class FanoutMetrics implements AutoCloseable {
                     + " and a CompositeMeterRegistry for several registries");
         }
         meters = new EngineMeters(
-                new StatusPoller(fanout::status, refreshInterval),
+                new StatusPoller(() -> EngineAccess.lag(fanout), refreshInterval),
                 new MeterGroup(registry, tags),
                 fanout::inspect,
                 () -> fanout.audits().list(),

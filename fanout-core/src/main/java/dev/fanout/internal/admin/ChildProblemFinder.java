@@ -30,7 +30,7 @@ final class ChildProblemFinder {
         this.survey = survey;
         this.live = live;
         this.heldLogs = heldLogs;
-        this.rebuilds = new RebuildProblemFinder(store, survey, live);
+        this.rebuilds = new RebuildProblemFinder(store, survey, live, heldLogs);
         this.deliveries = new DeliveryProblemFinder(store, survey, live, heldLogs);
         this.parked = new ParkedProblemFinder(store, survey);
     }

@@ -11,7 +11,6 @@ import dev.fanout.internal.bridge.DeliveryTrace;
 import dev.fanout.internal.bridge.Diagnostics;
 import dev.fanout.internal.cluster.Resource.PartitionResource;
 import dev.fanout.internal.engine.Engine;
-import dev.fanout.internal.problem.ProblemKind;
 import dev.fanout.internal.store.Attachments;
 import dev.fanout.internal.store.DocumentFailure;
 import dev.fanout.internal.store.DocumentOperations;
@@ -283,12 +282,31 @@ public final class DefaultInspector implements Inspector, Diagnostics, DeliveryT
     @Override
     public Status observeStatus() {
         engine.engineConfig().beforeWait().run();
-        return new StatusObserver(engine).observe();
+        return withHealth(new StatusObserver(engine).observe());
     }
 
-    @Override
-    public boolean isAdvice(Status.Problem problem) {
-        return ProblemKind.isAdvice(problem);
+    /** Completes {@link Status#isHealthy()} for a reading of the lag, which shows only stuck lags and reported errors. */
+    public Status withHealth(Status lag) {
+        if (!lag.isHealthy()
+                || lag.allChildren().stream().noneMatch(this::mayHaveError)
+                || problems(lag).stream().noneMatch(problem -> problem.severity() == Status.Severity.ERROR)) {
+            return lag;
+        }
+        return new Status(
+                lag.lanes(), lag.children(), lag.historyFrom(), lag.deaf(), lag.otherChildren(), lag.problems(), false);
+    }
+
+    /** MUST hold wherever {@link ProblemFinder} can find an error. A child that the cached layout lacks may be a queue. */
+    private boolean mayHaveError(Status.Child child) {
+        return child.parked() > 0
+                || child.needsRebuild()
+                || child.lag().state() != Status.State.OK
+                || child.failure().filter(Status.Failure::current).isPresent()
+                || engine.layout()
+                        .flatMap(layout -> layout.attachment(child.child()))
+                        .map(known ->
+                                known.isCopy() || kind(known) == Kind.QUEUE || (known.paused() && child.pending() > 0))
+                        .orElse(true);
     }
 
     @Override

@@ -59,9 +59,11 @@ final class DeliveryProblemFinder {
     Optional<Problem> delivery(ChildStatus child) {
         String name = child.name();
         if (child.attachment().paused()) {
-            return Optional.of(child.delayed(
-                    ProblemKind.PAUSED,
-                    "is paused",
+            // A paused child cannot catch up, so the verdict needs no trend, and every process reaches the same one.
+            return Optional.of(ProblemKind.PAUSED.problem(
+                    child.lag().state() != State.OK,
+                    name,
+                    name + " is paused" + backlog(child.lag()),
                     "it receives no events until it is resumed",
                     "Run `fanout resume " + name + "`."));
         }

@@ -38,9 +38,11 @@ final class HeldLogFinder {
 
     /** Returns whether a reader declares {@code dropBehind}, and is about to lose events. Its delay does not count as late. */
     boolean nearsLoss(Attachment child, Duration late) {
-        if (late.isZero() || seconds(late) < retentionUsed * seconds(slack(child))) {
-            return false;
-        }
+        return !late.isZero() && seconds(late) >= retentionUsed * seconds(slack(child)) && dropsBehind(child);
+    }
+
+    /** Returns whether a reader declares {@code dropBehind}. Its losses are then expected, and only a warning. */
+    boolean dropsBehind(Attachment child) {
         if (dropping == null) {
             dropping = retention.dropping();
         }

@@ -32,9 +32,11 @@ final class PendingLossFinder {
     private final Storage<?> store;
     private final Layout layout;
     private final List<Node> live;
+    private final HeldLogFinder heldLogs;
     private final Map<StreamPartition, Long> firstPositions = new HashMap<>();
 
-    PendingLossFinder(Storage<?> store, Layout layout, List<Node> live) {
+    PendingLossFinder(Storage<?> store, Layout layout, List<Node> live, HeldLogFinder heldLogs) {
+        this.heldLogs = heldLogs;
         this.live = live;
         this.store = store;
         this.layout = layout;
@@ -53,6 +55,7 @@ final class PendingLossFinder {
         return lost == 0
                 ? Optional.empty()
                 : Optional.of(ProblemKind.LOST_RECORDS.problem(
+                        !heldLogs.dropsBehind(child),
                         name,
                         name + " has lost events",
                         "retention removed " + count(lost, "event") + " before the child read them",
@@ -68,6 +71,7 @@ final class PendingLossFinder {
         return layout.attachment(name)
                 .filter(child -> queue.lost() == 0 && queue.behind().compareTo(late) > 0 && hasOvertakenInstance(child))
                 .map(child -> ProblemKind.QUEUE_LOST_RECORDS.problem(
+                        !heldLogs.dropsBehind(child),
                         name,
                         "an instance of " + name + " may have missed events",
                         "retention removed records that a full or failing instance has not read",

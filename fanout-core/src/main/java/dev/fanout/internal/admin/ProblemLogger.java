@@ -109,10 +109,10 @@ public final class ProblemLogger {
     }
 
     private static void log(Severity severity, String format, Object... arguments) {
-        if (severity == Severity.ERROR) {
-            LOG.error(format, arguments);
-        } else {
-            LOG.warn(format, arguments);
+        switch (severity) {
+            case ERROR -> LOG.error(format, arguments);
+            case WARNING -> LOG.warn(format, arguments);
+            case ADVICE -> LOG.info(format, arguments);
         }
     }
 }

@@ -30,9 +30,11 @@ final class RebuildProblemFinder {
     private final Storage<?> store;
     private final Survey survey;
     private final List<Node> live;
+    private final HeldLogFinder heldLogs;
     private @Nullable List<String> unconfirmed;
 
-    RebuildProblemFinder(Storage<?> store, Survey survey, List<Node> live) {
+    RebuildProblemFinder(Storage<?> store, Survey survey, List<Node> live, HeldLogFinder heldLogs) {
+        this.heldLogs = heldLogs;
         this.store = store;
         this.survey = survey;
         this.live = live;
@@ -117,10 +119,18 @@ final class RebuildProblemFinder {
                         .orElse(
                                 "it may lack events for one of these reasons: a release or service with another filter passed them, "
                                         + "its store was emptied, the database was restored, or a rebuild was cancelled or forced");
+        boolean isExpected = lost > 0
+                && heldLogs.dropsBehind(child.attachment())
+                && child.partitions().stream()
+                        .noneMatch(partition -> partition
+                                .drill()
+                                .flatMap(Status.Drill::difference)
+                                .isPresent());
         if (store.history()
                 .latest(name)
                 .filter(last -> last.form() == Rebuild.Form.IN_PLACE && last.state() == Rebuild.State.CANCELLED)
                 .isPresent()) {
+            isExpected = false;
             cause += ". Its last rebuild was cancelled: " + RebuildProblems.AFTER_CANCEL;
         }
         ProblemKind kind = lost > 0 ? ProblemKind.LOST_RECORDS : ProblemKind.NEEDS_REBUILD;
@@ -136,11 +146,12 @@ final class RebuildProblemFinder {
             unconfirmed = store.promotions().map(Promotions::unconfirmed).orElse(List.of());
         }
         if (unconfirmed.contains(name)) {
+            isExpected = false;
             cause = "the database was restored, upgraded or moved, and fanout cannot know whether commits were lost";
             remedy =
                     "After a planned upgrade or switchover that lost nothing, run `fanout upgraded` once for all children."
                             + " After a restore or failover: " + remedy;
         }
-        return Optional.of(kind.problem(name, name + " needs a rebuild", cause, remedy));
+        return Optional.of(kind.problem(!isExpected, name, name + " needs a rebuild", cause, remedy));
     }
 }

@@ -60,6 +60,12 @@ public final class EngineAccess {
      */
     public interface Internals<T> extends DirectAppends<T>, ChildBackfills, TestResets {
 
+        /** Implements {@link EngineAccess#lag}. */
+        Status lag();
+
+        /** Implements {@link EngineAccess#withHealth}. */
+        Status withHealth(Status lag);
+
         /** As {@code Inspector.problems}, and passes on the statistics that it reads if there is a queue. */
         List<Status.Problem> problems(Status status, Consumer<List<Queue.Statistics>> queues);
 
@@ -128,6 +134,16 @@ public final class EngineAccess {
     /** Returns the internal side of {@link Fanout#inspect()}. */
     public static Diagnostics of(Inspector inspector) {
         return (Diagnostics) inspector;
+    }
+
+    /** Reads the status in one round trip, as a wait needs it. Its {@code isHealthy()} covers only stuck lags and reported errors. */
+    public static Status lag(Fanout<?> fanout) {
+        return find(fanout).map(Internals::lag).orElseGet(fanout::status);
+    }
+
+    /** Turns a result of {@link #lag} into that of {@link Fanout#status()}. */
+    public static Status withHealth(Fanout<?> fanout, Status lag) {
+        return find(fanout).map(engine -> engine.withHealth(lag)).orElse(lag);
     }
 
     /** Returns an empty set of filters. Its class shares the package-private JSON reader of {@code Filter}. */

@@ -16,10 +16,8 @@ import static dev.fanout.internal.problem.ProblemKind.UNOWNED;
 import dev.fanout.Children;
 import dev.fanout.Inspector;
 import dev.fanout.Status;
-import dev.fanout.Status.Lag;
 import dev.fanout.Status.Problem;
 import dev.fanout.Status.Severity;
-import dev.fanout.Status.State;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
@@ -33,10 +31,7 @@ import java.util.stream.Stream;
 
 /**
  * Arranges problems for people: each cause once, with its consequences. The command line and the console show this, while
- * JSON, meters and exit codes use the flat list of {@link Inspector#problems}.
- *
- * <p>In that list, the severity of a stopped child depends on how long the process has watched it. Here it depends on
- * whether events wait, so that a command and a console that was just opened agree.
+ * JSON, meters and exit codes use the flat list of {@link Inspector#problems}. Both have the same severities.
  */
 public final class ProblemTree {
 
@@ -50,14 +45,12 @@ public final class ProblemTree {
     public record Group(Problem cause, List<Problem> consequences) {}
 
     private final Inspector.Topology topology;
-    private final Status status;
     private final List<Problem> problems;
     private final List<Problem> found;
     private final List<Inspector.NodeStatus> nodes;
 
     private ProblemTree(Inspector inspector, Inspector.Topology topology, Status status, List<Problem> problems) {
         this.topology = topology;
-        this.status = status;
         this.problems = problems;
         this.found = new ArrayList<>(problems);
         found.removeAll(status.problems());
@@ -67,13 +60,6 @@ public final class ProblemTree {
     /** Groups the {@link Inspector#problems} of a status, errors first. */
     public static List<Group> of(
             Inspector inspector, Inspector.Topology topology, Status status, List<Problem> problems) {
-        if (problems.stream()
-                        .anyMatch(problem ->
-                                NO_NODES.is(problem) && !status.problems().contains(problem))
-                && status.lanes().stream().anyMatch(lane -> lane.lag().state() != State.STUCK)) {
-            Status stopped = withStuckLanes(status);
-            return new ProblemTree(inspector, topology, stopped, inspector.problems(stopped)).groups();
-        }
         return new ProblemTree(inspector, topology, status, problems).groups();
     }
 
@@ -93,32 +79,13 @@ public final class ProblemTree {
                 : consequence.summary();
     }
 
-    /** Without a node no relay runs, however briefly this process has watched the lanes. */
-    private static Status withStuckLanes(Status status) {
-        List<Status.Lane> lanes = status.lanes().stream()
-                .map(lane -> new Status.Lane(
-                        lane.lane(),
-                        new Lag(lane.lag().events(), lane.lag().age(), State.STUCK),
-                        lane.silence(),
-                        lane.asleep(),
-                        lane.relay()))
-                .toList();
-        return new Status(
-                lanes,
-                status.children(),
-                status.historyFrom(),
-                status.deaf(),
-                status.otherChildren(),
-                status.problems());
-    }
-
     private List<Group> groups() {
         Map<Problem, List<Problem>> groups = new LinkedHashMap<>();
         for (Problem problem : problems) {
             Problem root = root(problem);
             List<Problem> consequences = groups.computeIfAbsent(root, first -> new ArrayList<>());
             if (!root.equals(problem)) {
-                consequences.add(withSeverity(problem, severity(problem, true)));
+                consequences.add(problem);
             }
         }
         for (Inspector.Child child : topology.children()) {
@@ -137,21 +104,17 @@ public final class ProblemTree {
             }
         }
         return groups.entrySet().stream()
-                .map(group -> group(group.getKey(), group.getValue()))
+                .map(group -> new Group(
+                        group.getKey(),
+                        group.getValue().stream().sorted(ERRORS_FIRST).toList()))
                 .sorted(Comparator.comparing(Group::cause, ERRORS_FIRST))
                 .toList();
-    }
-
-    private Group group(Problem cause, List<Problem> consequences) {
-        boolean error = consequences.stream().anyMatch(problem -> problem.severity() == Severity.ERROR);
-        return new Group(
-                withSeverity(cause, error ? Severity.ERROR : severity(cause, false)),
-                consequences.stream().sorted(ERRORS_FIRST).toList());
     }
 
     private Problem root(Problem problem) {
         return ProblemKind.of(problem.kind())
                 .flatMap(kind -> cause(kind, problem))
+                .filter(cause -> cause.severity().compareTo(problem.severity()) >= 0)
                 .map(this::root)
                 .orElse(problem);
     }
@@ -199,6 +162,9 @@ public final class ProblemTree {
                 ? Optional.empty()
                 : Optional.of(
                         NO_NODES.problem(
+                                found.stream()
+                                        .anyMatch(other ->
+                                                ProblemKind.isUndeclared(other) && other.severity() == Severity.ERROR),
                                 "children",
                                 "some children have no node",
                                 "no running node declares them",
@@ -243,33 +209,5 @@ public final class ProblemTree {
         return found.stream()
                 .filter(problem -> kind.is(problem) && problem.subject().equals(subject))
                 .findFirst();
-    }
-
-    private Severity severity(Problem problem, boolean consequence) {
-        String subject = problem.subject();
-        if (!found.contains(problem)) {
-            return problem.severity();
-        } else if (RELAY_STUCK.is(problem) && consequence) {
-            return errorIf(status.lanes().stream()
-                    .anyMatch(lane ->
-                            subject.equals("lane/" + lane.lane()) && lane.lag().events() > 0));
-        } else if (UNOWNED.is(problem) || STUCK.is(problem) || PAUSED.is(problem)) {
-            // A short pause is routine, unless no node could resume the child.
-            boolean routine = PAUSED.is(problem) && find(NO_NODES, "nodes").isEmpty();
-            return errorIf(status.allChildren().stream()
-                    .filter(partition -> partition.child().equals(subject))
-                    .map(Status.Child::lag)
-                    .anyMatch(lag -> lag.events() > 0 && !(routine && lag.state() == State.OK)));
-        }
-        return problem.severity();
-    }
-
-    private static Severity errorIf(boolean eventsWait) {
-        return eventsWait ? Severity.ERROR : Severity.WARNING;
-    }
-
-    private static Problem withSeverity(Problem problem, Severity severity) {
-        return new Problem(
-                problem.kind(), problem.subject(), severity, problem.summary(), problem.cause(), problem.remedy());
     }
 }

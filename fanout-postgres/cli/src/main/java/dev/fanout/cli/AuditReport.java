@@ -34,7 +34,7 @@ final class AuditReport {
                 .forEach(lines::add);
         Map<String, Object> json =
                 Json.object("audits", all.stream().map(AuditReport::json).toList());
-        return print(session, json, lines, status, problems);
+        return print(session, json, lines, problems);
     }
 
     static Exit show(Session session, Summary audit, int limit, boolean payloads) {
@@ -44,7 +44,7 @@ final class AuditReport {
         boolean truncated = audit.findings() > findings.size();
         List<String> lines = new ArrayList<>();
         for (Status.Problem problem : problems) {
-            lines.add(Exit.of(problem.severity()) + ": " + problem.subject() + ": "
+            lines.add(Exit.headline(problem.severity()) + problem.subject() + ": "
                     + problem.kind().replace('_', ' '));
             lines.add("  cause: " + Text.shorten(problem.cause(), 400));
             if (!problem.kind().equals("audit_findings")) {
@@ -75,7 +75,7 @@ final class AuditReport {
                 "entries",
                 findings.stream().map(finding -> json(finding, payloads)).toList());
         json.put("truncated", truncated);
-        return print(session, json, lines, status, problems);
+        return print(session, json, lines, problems);
     }
 
     /** Prints the state after a requested pass. */
@@ -87,7 +87,7 @@ final class AuditReport {
         if (!problems.isEmpty()) {
             lines.add("next: " + session.command("audit show", audit.name()));
         }
-        return print(session, json, lines, status, problems);
+        return print(session, json, lines, problems);
     }
 
     /** Returns a modifiable list with a heading and one line per audit. */
@@ -156,12 +156,8 @@ final class AuditReport {
     }
 
     private static Exit print(
-            Session session,
-            Map<String, Object> json,
-            List<String> lines,
-            Status status,
-            List<Status.Problem> problems) {
-        Exit worst = ProblemReport.probeExit(session, status, problems);
+            Session session, Map<String, Object> json, List<String> lines, List<Status.Problem> problems) {
+        Exit worst = Exit.worst(problems, false);
         json.put("status", worst);
         json.put("problems", problems.stream().map(AuditReport::json).toList());
         session.output().result(json, lines);
@@ -207,7 +203,7 @@ final class AuditReport {
 
     private static Map<String, Object> json(Status.Problem problem) {
         return Json.object(
-                "severity", Exit.of(problem.severity()),
+                "severity", Exit.label(problem.severity()),
                 "kind", problem.kind(),
                 "subject", problem.subject(),
                 "cause", problem.cause(),

@@ -50,11 +50,12 @@ final class DoctorCommand implements Action {
         for (Doctor.Finding finding : findings) {
             if (problems.stream()
                     .noneMatch(problem -> finding.problem().equals(problem.summary() + ": " + problem.cause()))) {
-                lines.add(finding.severity() + " " + Text.label(finding.check()) + ": " + finding.problem());
+                lines.add(severity(finding).toUpperCase(Locale.ROOT) + " " + Text.label(finding.check()) + ": "
+                        + finding.problem());
                 finding.remedy().lines().forEach(line -> lines.add("  " + line));
             }
         }
-        report.ifPresent(found -> lines.addAll(found.exit() == exit(findings) ? 0 : lines.size(), found.lines()));
+        report.ifPresent(found -> lines.addAll(found.exit(true) == exit(findings) ? 0 : lines.size(), found.lines()));
         if (lines.isEmpty()) {
             lines.add("OK: no faults in " + session.target());
         }
@@ -85,6 +86,10 @@ final class DoctorCommand implements Action {
         return exit;
     }
 
+    private static String severity(Doctor.Finding finding) {
+        return finding.advice() ? Exit.label(Status.Severity.ADVICE) : Text.label(finding.severity());
+    }
+
     private static Exit exit(List<Doctor.Finding> worstFirst) {
         if (worstFirst.isEmpty()) {
             return Exit.OK;
@@ -112,7 +117,7 @@ final class DoctorCommand implements Action {
                 "check",
                 finding.check(),
                 "severity",
-                finding.severity(),
+                severity(finding),
                 "problem",
                 finding.problem(),
                 "remedy",

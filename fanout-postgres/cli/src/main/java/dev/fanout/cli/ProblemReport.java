@@ -9,7 +9,6 @@ import dev.fanout.internal.store.StoredCauses;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Matcher;
@@ -33,8 +32,8 @@ final class ProblemReport {
         return problems;
     }
 
-    Exit exit() {
-        return Exit.worst(problems.stream().map(Problem::severity));
+    Exit exit(boolean strict) {
+        return Exit.worst(problems, strict);
     }
 
     boolean hasNoNodes() {
@@ -57,24 +56,13 @@ final class ProblemReport {
                 .findFirst();
     }
 
-    /** Returns the exit code on which monitoring checks depend. */
-    Exit probeExit() {
-        return probeExit(session, status, problems);
-    }
-
-    static Exit probeExit(Session session, Status status, List<Problem> problems) {
-        return Exit.worst(problems.stream()
-                .filter(problem -> !session.fanout().inspect().isAdvice(problem))
-                .map(status::probeSeverity));
-    }
-
     /** A monitoring system shows only the first line, so that line includes its cause. */
     List<String> lines() {
         List<String> lines = new ArrayList<>();
         for (ProblemTree.Group group : groups) {
             Problem problem = group.cause();
             String cause = Text.shorten(problem.cause().lines().findFirst().orElse(""), 400);
-            String headline = Exit.of(problem.severity()) + ": " + problem.summary();
+            String headline = Exit.headline(problem.severity()) + problem.summary();
             lines.addAll(lines.isEmpty() ? List.of(headline + ": " + cause) : List.of(headline, "  cause: " + cause));
             lines.add("  next:  " + (hasSpecificRemedy(problem) ? inSchema(problem.remedy()) : next(problem)));
             if (!group.consequences().isEmpty()) {
@@ -83,7 +71,7 @@ final class ProblemReport {
             for (Problem consequence : group.consequences()) {
                 lines.add("    %-8s  %s"
                         .formatted(
-                                Exit.of(consequence.severity()).name().toLowerCase(Locale.ROOT),
+                                Exit.label(consequence.severity()),
                                 Text.summary(ProblemTree.describe(consequence), 400)));
             }
         }
@@ -101,7 +89,7 @@ final class ProblemReport {
     List<Map<String, Object>> json() {
         return problems.stream()
                 .map(problem -> Json.object(
-                        "severity", Exit.of(problem.severity()),
+                        "severity", Exit.label(problem.severity()),
                         "kind", releasedKind(problem),
                         "diagnosis", problem.kind(),
                         "subject", problem.subject(),

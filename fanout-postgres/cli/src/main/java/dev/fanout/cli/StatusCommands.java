@@ -3,6 +3,7 @@ package dev.fanout.cli;
 
 import dev.fanout.Fanout;
 import dev.fanout.LagLimits;
+import dev.fanout.internal.bridge.EngineAccess;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -35,10 +36,7 @@ final class StatusCommands {
         @Mixin
         Threshold threshold = new Threshold();
 
-        @Option(
-                names = "--strict",
-                description =
-                        "Exit with 2 for every error, such as lost or parked events, and with 1 for every warning.")
+        @Option(names = "--strict", description = "Also count advice, such as a missing index, in the exit code.")
         boolean strict;
 
         @Override
@@ -46,7 +44,7 @@ final class StatusCommands {
             StatusReport report =
                     new StatusReport(session, threshold.open(session).inspect().observeStatus());
             session.output().result(report.json(), report.lines());
-            return strict ? report.severity() : report.exit();
+            return report.exit(strict);
         }
     }
 
@@ -62,7 +60,7 @@ final class StatusCommands {
         public Exit run(Session session) {
             Fanout<?> fanout = threshold.open(session);
             return Polling.repeat(session.output(), () -> {
-                StatusReport report = new StatusReport(session, fanout.status());
+                StatusReport report = new StatusReport(session, EngineAccess.lag(fanout));
                 List<String> lines = report.lines();
                 lines.add("Read at " + Text.time(Instant.now()));
                 session.output().nextScreen();

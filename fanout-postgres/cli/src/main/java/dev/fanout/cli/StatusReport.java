@@ -52,12 +52,8 @@ final class StatusReport {
         this.problems = new ProblemReport(session, topology, status);
     }
 
-    Exit exit() {
-        return problems.probeExit();
-    }
-
-    Exit severity() {
-        return problems.exit();
+    Exit exit(boolean strict) {
+        return problems.exit(strict);
     }
 
     /** Returns a modifiable list. A monitoring system shows its first line. */
@@ -127,9 +123,12 @@ final class StatusReport {
     Map<String, Object> json() {
         return Json.object(
                 "status",
-                exit(),
+                exit(false),
                 "severity",
-                severity(),
+                problems.problems().stream()
+                        .findFirst()
+                        .map(worst -> Exit.label(worst.severity()))
+                        .orElse("ok"),
                 "at",
                 Instant.now(),
                 "problems",

@@ -10,7 +10,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Optional;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -22,15 +21,15 @@ class ProblemCatalogueTest {
     private static final Path ROOT = Path.of("../..");
 
     @Test
-    void the_status_counts_each_kind_for_probes_as_the_catalogue_does() {
-        for (ProblemKind kind : ProblemKind.values()) {
-            Status.Problem problem = kind.problem("", "", "");
-            Severity stored = ProblemKind.healthSeverity(problem);
-            assertThat(status(problem).probeSeverity(problem)).as(kind.id()).isEqualTo(stored);
-            if (stored == kind.severity()) {
-                assertThat(status().probeSeverity(problem)).as(kind.id()).isEqualTo(ProblemKind.probeSeverity(problem));
-            }
-        }
+    void a_warning_that_the_previous_release_has_stored_gets_the_severity_of_its_kind() {
+        assertThat(classified("foreign_store", Severity.WARNING)).isEqualTo(Severity.ERROR);
+        assertThat(classified("document_clock", Severity.WARNING)).isEqualTo(Severity.ADVICE);
+    }
+
+    @Test
+    void an_application_s_report_keeps_its_severity() {
+        assertThat(classified("document_clock", Severity.ERROR)).isEqualTo(Severity.ERROR);
+        assertThat(classified("stuck", Severity.WARNING)).isEqualTo(Severity.WARNING);
     }
 
     /** An upgrade must not fail the probe of a correct application. Add a kind here only if no such application has it. */
@@ -47,14 +46,13 @@ class ProblemCatalogueTest {
                 document_trigger document_definition document_failed document_deletions document_refresh
                 document_drift document_orphaned document_backlog kafka_partitions_added kafka_key_changed
                 kafka_key_shared filter_rollout items_unhandled instance_filter_narrowed
-                history_not_pruned handler_failing name_conflict""";
+                history_not_pruned handler_failing name_conflict
+                order_broken document_sweep document_child handler_detached events_not_routed""";
 
         assertThat(List.of(ProblemKind.values()))
-                .filteredOn(kind -> !ProblemKind.isAdvice(kind.problem(true, "", "", "")))
+                .filteredOn(kind -> kind.severity() != Severity.ADVICE)
                 .map(ProblemKind::id)
                 .containsExactlyInAnyOrder(counted.split("\\s+"));
-        assertThat(ProblemKind.isAdvice(new Status.Problem("document_clock", "", Severity.ERROR, "", "")))
-                .isFalse();
     }
 
     @Test
@@ -76,7 +74,7 @@ class ProblemCatalogueTest {
                 sources(".sql").replace("values ('rollback_limited'", ""); // V20 wrote it; that function is replaced
         assertThat(find("'([a-z]+_\\w+)'(?: as kind)?, (?:[^,\\n]+, )?'(WARNING|ERROR)'", sql))
                 .hasSizeGreaterThan(10)
-                .allSatisfy(row -> assertThat(severity(row.group(2)))
+                .allSatisfy(row -> assertThat(classified(row.group(1), severity(row.group(2))))
                         .as(row.group())
                         .isEqualTo(kind(row).severity()));
         assertThat(find("(?m)(?:^ *\\((?='\\w+', s\\.)|kind = )'(document_\\w+)'", sql))
@@ -91,8 +89,9 @@ class ProblemCatalogueTest {
                 .contains(ProblemKind.KAFKA_KEY_SHARED, ProblemKind.IGNORED_TENANT, ProblemKind.HIBERNATE_CACHE);
     }
 
-    private static Status status(Status.Problem... reported) {
-        return new Status(List.of(), List.of(), Optional.empty(), false, List.of(), List.of(reported));
+    private static Severity classified(String kind, Severity stored) {
+        return ProblemKind.classify(new Status.Problem(kind, "", stored, "", ""))
+                .severity();
     }
 
     private static ProblemKind kind(MatchResult match) {

@@ -1,16 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.cli;
 
-import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.fanout.Status.Problem;
 import dev.fanout.Status.Severity;
 import dev.fanout.internal.problem.ProblemKind;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Arrays;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
@@ -33,7 +30,7 @@ class ProblemsPageTest {
 
     @Test
     void the_page_is_current() throws IOException {
-        String current = replace(replace(Files.readString(PAGE), "entries", entries()), "probes", probeTable());
+        String current = replace(Files.readString(PAGE), "entries", entries());
         if (System.getProperty("fanout.problems.write") != null) {
             Files.writeString(PAGE, current);
         }
@@ -67,26 +64,12 @@ class ProblemsPageTest {
         return kind.severity(true) == kind.severity(false) ? name(kind.severity()) : "Warning or error";
     }
 
-    private static String probeTable() {
-        StringBuilder table = new StringBuilder("| For probes | Kinds |\n|---|---|\n");
-        for (String row : new String[] {"Warning", "Error", "Not counted"}) {
-            String kinds = Arrays.stream(ProblemKind.values())
-                    .filter(kind -> forProbes(kind).equals(row)
-                            && !name(kind.severity(true)).equals(row))
-                    .map(kind -> "`" + kind.id() + "`")
-                    .collect(joining(", "));
-            table.append("| %s | %s |\n".formatted(row, kinds));
-        }
-        return table + "\n";
-    }
-
-    private static String forProbes(ProblemKind kind) {
-        Problem problem = kind.problem(true, "", "", "");
-        return ProblemKind.isAdvice(problem) ? "Not counted" : name(ProblemKind.probeSeverity(problem));
-    }
-
     private static String name(Severity severity) {
-        return severity == Severity.ERROR ? "Error" : "Warning";
+        return switch (severity) {
+            case ADVICE -> "Advice";
+            case WARNING -> "Warning";
+            case ERROR -> "Error";
+        };
     }
 
     private static String replace(String page, String part, String content) {

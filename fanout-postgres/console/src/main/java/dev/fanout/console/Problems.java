@@ -47,11 +47,13 @@ final class Problems {
                         Set.of("paused", "unowned", ProblemTree.WAITING).contains(problem.kind()))
                 .findFirst()
                 .map(Problems::badge)
-                .map(badge -> partition.lag().events() == 0 ? Badge.warn(badge.label()) : badge)
                 .orElse(Badge.of(partition.lag().state()));
     }
 
     static Badge badge(Problem problem) {
+        if (problem.severity() == Status.Severity.ADVICE) {
+            return Badge.info("Advice");
+        }
         boolean error = problem.severity() == Status.Severity.ERROR;
         String label = switch (problem.kind()) {
             case "no_nodes", "unowned" -> "No node";

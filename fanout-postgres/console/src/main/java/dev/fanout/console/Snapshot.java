@@ -4,6 +4,7 @@ package dev.fanout.console;
 import dev.fanout.Fanout;
 import dev.fanout.Inspector;
 import dev.fanout.Status;
+import dev.fanout.internal.bridge.EngineAccess;
 import dev.fanout.internal.problem.ProblemTree;
 import java.util.List;
 import java.util.Map;
@@ -19,7 +20,7 @@ record Snapshot(
 
     static Snapshot read(Fanout<?> fanout) {
         Inspector.Topology topology = fanout.inspect().topology();
-        Status status = fanout.status();
+        Status status = EngineAccess.lag(fanout);
         Map<String, List<Status.Child>> partitions =
                 status.allChildren().stream().collect(Collectors.groupingBy(Status.Child::child));
         List<ChildSummary> children = topology.children().stream()

@@ -1,6 +1,8 @@
 -- Replaces a definition's warnings. Writes nothing if they are the same.
+-- Stores advice as a warning, because nodes of release 0.12 read no other value. The kind tells the two apart.
 with p (definition) as (select :definition::text),
-wanted as (select * from unnest(:kinds::text[], :severities::text[], :causes::text[], :remedies::text[]) w (kind, severity, cause, remedy)),
+wanted as (select w.kind, pg_catalog.replace(w.severity, 'ADVICE', 'WARNING') as severity, w.cause, w.remedy
+             from unnest(:kinds::text[], :severities::text[], :causes::text[], :remedies::text[]) w (kind, severity, cause, remedy)),
 removed as (
     delete from ${schema}.document_warning s using p where s.definition = p.definition and s.kind not in (select kind from wanted)
 )

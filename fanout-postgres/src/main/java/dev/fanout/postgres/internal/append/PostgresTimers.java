@@ -114,8 +114,7 @@ public final class PostgresTimers implements Timers<Connection> {
     public void reportSkipped(Connection tx, String child) {
         try (NamedStatement call = prepareInApplication(tx, "append/report-skipped-timer")) {
             Status.Problem problem = TimerProblems.skipped(child);
-            ProblemParameters.bind(call, problem)
-                    .set("severity", problem.severity().name());
+            ProblemParameters.bind(call, problem);
             call.execute();
         } catch (SQLException e) {
             throw appends.failure(tx, "reporting the skipped timers of " + child, e);
@@ -239,9 +238,7 @@ public final class PostgresTimers implements Timers<Connection> {
         delete(tx, finished);
         for (Status.Problem dropped : TimerProblems.dropped(due, finished)) {
             try (NamedStatement call = storeContext.prepare(tx, "cluster/report-problem")) {
-                ProblemParameters.bind(call, dropped)
-                        .set("severity", dropped.severity().name())
-                        .set("valid_millis", TimerProblems.DROPPED_FOR.toMillis());
+                ProblemParameters.bind(call, dropped).set("valid_millis", TimerProblems.DROPPED_FOR.toMillis());
                 call.execute();
             }
         }

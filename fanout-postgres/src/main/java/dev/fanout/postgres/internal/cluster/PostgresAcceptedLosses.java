@@ -52,9 +52,7 @@ public record PostgresAcceptedLosses(StoreContext storeContext) implements Accep
                         call.add(storeContext.idleTimeout());
                         call.set("kind", problem.kind())
                                 .setCause("subject", problem.subject())
-                                .set(
-                                        "severity",
-                                        ProblemKind.healthSeverity(problem).name())
+                                .set("severity", problem.severity().name())
                                 .setCause("cause", Causes.storable(problem.cause()))
                                 .setCause("remedy", Causes.storable(problem.remedy()))
                                 .set("types", connection.createArrayOf("text", entityTypes.toArray()));

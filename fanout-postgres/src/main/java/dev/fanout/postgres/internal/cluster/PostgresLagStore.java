@@ -3,7 +3,6 @@ package dev.fanout.postgres.internal.cluster;
 
 import dev.fanout.EntityRef;
 import dev.fanout.Status;
-import dev.fanout.internal.problem.ProblemKind;
 import dev.fanout.internal.problem.RebuildProblems;
 import dev.fanout.internal.problem.TimerProblems;
 import dev.fanout.internal.store.Cursors.Cursor;
@@ -96,7 +95,7 @@ public final class PostgresLagStore implements Lag {
         Status.Problem problem = new Status.Problem(
                 row.getString("kind"),
                 row.getString("subject"),
-                Status.Severity.valueOf(row.getString("severity")),
+                row.getBoolean("advice") ? Status.Severity.ADVICE : Status.Severity.valueOf(row.getString("severity")),
                 row.getString("cause"),
                 row.getString("remedy"));
         if (row.getString("template") != null) {
@@ -190,9 +189,7 @@ public final class PostgresLagStore implements Lag {
 
     /** Runs a call that includes report-problem.sql. */
     static boolean report(NamedStatement call, Status.Problem problem, Duration validFor) throws SQLException {
-        ProblemParameters.bind(call, problem)
-                .set("severity", ProblemKind.healthSeverity(problem).name())
-                .set("valid_millis", validFor.toMillis());
+        ProblemParameters.bind(call, problem).set("valid_millis", validFor.toMillis());
         return call.execute();
     }
 

@@ -336,8 +336,7 @@ public final class PostgresCursors implements Cursors<Connection> {
             try (NamedStatement report = statements.prepare(
                     connection, "cursor/leave-role", "cluster/report-first-problem", "cursor/resume-role")) {
                 report.set("role", session.role());
-                ProblemParameters.bind(report, warning)
-                        .set("severity", warning.severity().name());
+                ProblemParameters.bind(report, warning);
                 report.execute();
             }
         }

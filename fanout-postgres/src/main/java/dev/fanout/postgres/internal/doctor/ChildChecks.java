@@ -121,7 +121,9 @@ final class ChildChecks {
             String subject = (unread.instance() ? "An instance of queue " : "Child ") + unread.child();
             if (unread.overtaken()) {
                 report.add(
-                        severity(ProblemKind.LOST_RECORDS),
+                        Severity.valueOf(ProblemKind.LOST_RECORDS
+                                .severity(!unread.drops())
+                                .name()),
                         subject + " has lost unread records to the retention of stream " + unread.stream() + ".",
                         "Let it run again, and then replay the history:",
                         nextStep(unread, report),

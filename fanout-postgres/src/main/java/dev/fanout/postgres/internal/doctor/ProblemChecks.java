@@ -16,14 +16,6 @@ final class ProblemChecks {
 
     private static final String UNDEFINED_TABLE = "42P01";
 
-    /** States of ordinary operation, which must not fail a deploy that runs the doctor. */
-    private static final List<ProblemKind> ROUTINE = List.of(
-            ProblemKind.PAUSED,
-            ProblemKind.THROTTLED,
-            ProblemKind.REBUILDING,
-            ProblemKind.LATE,
-            ProblemKind.RELAY_LATE);
-
     private final Database database;
     private final Supplier<List<Problem>> source;
     private final ChildChecks fallback;
@@ -100,13 +92,11 @@ final class ProblemChecks {
     }
 
     private static void add(Problem problem, Report report) {
-        Severity severity = Severity.valueOf(problem.severity().name());
         String text = problem.summary() + ": " + problem.cause();
-        if (ProblemKind.isAdvice(problem)
-                || (severity == Severity.WARNING && ROUTINE.stream().anyMatch(kind -> kind.is(problem)))) {
-            report.advise(severity, text, report.withCommands(problem.remedy()));
+        if (problem.severity() == Status.Severity.ADVICE) {
+            report.advise(Severity.WARNING, text, report.withCommands(problem.remedy()));
         } else {
-            report.add(severity, text, report.withCommands(problem.remedy()));
+            report.add(Severity.valueOf(problem.severity().name()), text, report.withCommands(problem.remedy()));
         }
     }
 

@@ -12,10 +12,11 @@ public final class ProblemParameters {
 
     private ProblemParameters() {}
 
-    /** Sets all columns but the severity and the expiry. */
+    /** Sets all columns but the expiry. */
     public static Parameters bind(NamedStatement call, Problem problem) throws SQLException {
         Optional<RemedyTemplate> template = RemedyTemplate.of(problem);
         return call.set("kind", problem.kind())
+                .set("severity", problem.severity().name())
                 .setCause("subject", Causes.storable(problem.subject()))
                 .setCause("cause", Causes.storable(problem.cause()))
                 .setCause("remedy", RemedyTemplate.remedy(problem))

@@ -212,9 +212,7 @@ public final class EmptiedSchema implements EmptiedSchemas {
                 "Restore the database from a backup. Or rebuild the children, and run `fanout resolve data_lost "
                         + RemedyText.argument(name()) + "`.");
         try (NamedStatement call = context.prepare(connection, "cluster/report-problem")) {
-            ProblemParameters.bind(call, loss)
-                    .set("severity", ProblemKind.healthSeverity(loss).name())
-                    .set("valid_millis", UNTIL_RESOLVED.toMillis());
+            ProblemParameters.bind(call, loss).set("valid_millis", UNTIL_RESOLVED.toMillis());
             return call.executeUpdate() > 0;
         }
     }

@@ -4,6 +4,7 @@ package dev.fanout.testkit.spring;
 import dev.fanout.Fanout;
 import dev.fanout.Queue;
 import dev.fanout.Status;
+import dev.fanout.internal.bridge.EngineAccess;
 import dev.fanout.spring.boot.internal.testing.CachedContexts;
 import dev.fanout.testkit.Drained;
 import dev.fanout.testkit.TestTime;
@@ -84,19 +85,19 @@ public final class FanoutTester {
         Status status = await("fanout has not caught up", timeout, () -> progress(eventBacklog), Progress::backlog)
                 .status();
         SearchIndexes.refresh(fanout.get());
-        return status;
+        return EngineAccess.withHealth(fanout.get(), status);
     }
 
     private record Progress(Status status, List<String> backlog) {}
 
     /** An event can start a refresh, which appends events, so the status is read before and after the documents. */
     private Progress progress(Function<Status, List<String>> eventBacklog) {
-        Status status = fanout.get().status();
+        Status status = EngineAccess.lag(fanout.get());
         List<String> backlog = new ArrayList<>(eventBacklog.apply(status));
         List<String> definitions = PendingDocuments.definitions(status);
         if (backlog.isEmpty() && !definitions.isEmpty()) {
             backlog.addAll(PendingDocuments.describe(fanout.get().inspect(), definitions, status));
-            status = fanout.get().status();
+            status = EngineAccess.lag(fanout.get());
             backlog.addAll(eventBacklog.apply(status));
         }
         return new Progress(status, backlog);

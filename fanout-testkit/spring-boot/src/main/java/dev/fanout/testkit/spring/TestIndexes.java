@@ -4,6 +4,7 @@ package dev.fanout.testkit.spring;
 import dev.fanout.Fanout;
 import dev.fanout.FanoutException;
 import dev.fanout.StartRefusedException;
+import dev.fanout.internal.bridge.EngineAccess;
 import dev.fanout.internal.bridge.ManagedStore;
 import dev.fanout.testkit.internal.SearchIndexes;
 import java.util.ArrayList;
@@ -138,7 +139,7 @@ final class TestIndexes implements SmartInitializingSingleton {
                         .latest(child)
                         .filter(last -> last.examined() > 0)
                         .isPresent()
-                || fanout.status().children().stream()
+                || EngineAccess.lag(fanout).children().stream()
                         .anyMatch(partition ->
                                 partition.child().equals(child) && partition.applied() + partition.gated() > 0);
     }

@@ -6,6 +6,7 @@ import dev.fanout.FanoutBuilder;
 import dev.fanout.FanoutInterceptor;
 import dev.fanout.Outcome;
 import dev.fanout.Status;
+import dev.fanout.internal.bridge.EngineAccess;
 import dev.fanout.spring.boot.FanoutCustomizer;
 import dev.fanout.spring.boot.internal.FanoutLifecycle;
 import dev.fanout.spring.boot.internal.FanoutProperties;
@@ -86,7 +87,7 @@ final class UnfinishedDeliveries implements FanoutCustomizer, FanoutInterceptor 
         }
         failing.clear();
         List<String> remaining = pending(fanout, queues);
-        for (Status.Child child : fanout.status().children()) {
+        for (Status.Child child : EngineAccess.lag(fanout).children()) {
             if (child.parked() > 0) {
                 remaining.add("child '" + child.child() + "' has parked events");
             }
@@ -100,7 +101,7 @@ final class UnfinishedDeliveries implements FanoutCustomizer, FanoutInterceptor 
     }
 
     private static List<String> pending(Fanout<?> fanout, ConsumedQueues queues) {
-        List<String> pending = new ArrayList<>(FanoutTester.backlog(fanout.status()));
+        List<String> pending = new ArrayList<>(FanoutTester.backlog(EngineAccess.lag(fanout)));
         for (String queue : queues.names()) {
             if (queues.depths(fanout.queue(queue)).stream().anyMatch(depth -> depth.items() > 0)) {
                 pending.add("queue '" + queue + "' has items");

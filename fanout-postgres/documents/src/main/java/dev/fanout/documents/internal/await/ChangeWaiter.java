@@ -20,6 +20,7 @@ import dev.fanout.documents.internal.runtime.OpenDefinition;
 import dev.fanout.documents.internal.runtime.RefreshQueue;
 import dev.fanout.documents.internal.runtime.TriggerWidening;
 import dev.fanout.documents.internal.sql.Sql;
+import dev.fanout.internal.bridge.EngineAccess;
 import dev.fanout.internal.bridge.HandlerCall;
 import java.sql.Connection;
 import java.time.Duration;
@@ -287,7 +288,7 @@ public final class ChangeWaiter {
         long start = System.nanoTime();
         return pollAndFlush(child, () -> {
             long waited = System.nanoTime() - start;
-            return fanout.status().lanes().stream()
+            return EngineAccess.lag(fanout).lanes().stream()
                     .filter(each -> each.lane() == lane)
                     .allMatch(
                             each -> each.lag().events() == 0 || each.lag().age().toNanos() < waited);
@@ -310,7 +311,7 @@ public final class ChangeWaiter {
     }
 
     private List<Status.Child> partitions() {
-        return fanout.status().allChildren();
+        return EngineAccess.lag(fanout).allChildren();
     }
 
     private Inspector.Stream stream(String name) {

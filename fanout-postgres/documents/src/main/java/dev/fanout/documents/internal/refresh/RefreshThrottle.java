@@ -5,6 +5,7 @@ import dev.fanout.Children;
 import dev.fanout.ClosedException;
 import dev.fanout.Status;
 import dev.fanout.documents.internal.runtime.OpenDefinition;
+import dev.fanout.internal.bridge.EngineAccess;
 import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.locks.LockSupport;
@@ -87,7 +88,7 @@ final class RefreshThrottle {
     /** Returns false while the engine closes, so that the last delivery does not fail. */
     boolean isChildBehind() {
         try {
-            Set<String> behind = context.fanout().status().allChildren().stream()
+            Set<String> behind = EngineAccess.lag(context.fanout()).allChildren().stream()
                     .filter(RefreshThrottle::isBehind)
                     .map(Status.Child::child)
                     .collect(Collectors.toSet());

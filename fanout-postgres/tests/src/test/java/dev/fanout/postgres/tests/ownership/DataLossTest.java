@@ -74,8 +74,8 @@ class DataLossTest {
                 .filteredOn(problem -> problem.kind().equals("data_lost"))
                 .singleElement()
                 .matches(problem -> problem.cause().contains(lost))
-                .matches(problem -> problem.severity() == Status.Severity.ERROR)
-                .matches(problem -> status.probeSeverity(problem) == Status.Severity.WARNING);
+                .matches(problem -> problem.severity() == Status.Severity.ERROR);
+        assertThat(status.isHealthy()).isFalse();
         fanout.resolve("data_lost", "fanout");
         assertThat(fanout.status().problems())
                 .noneMatch(problem -> problem.kind().equals("data_lost"));

@@ -6,6 +6,7 @@ import dev.fanout.Fanout;
 import dev.fanout.FanoutException;
 import dev.fanout.Status.Problem;
 import dev.fanout.Status.Severity;
+import dev.fanout.internal.bridge.EngineAccess;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -68,7 +69,7 @@ final class SkippedErasures {
 
     private static void resolve(Fanout<?> engine, List<SkippedErasures> reporters) {
         try {
-            for (Problem problem : engine.status().problems()) {
+            for (Problem problem : EngineAccess.lag(engine).problems()) {
                 if (problem.kind().equals(KIND) && reporters.stream().anyMatch(one -> one.handles(problem))) {
                     engine.resolve(KIND, problem.subject());
                 }

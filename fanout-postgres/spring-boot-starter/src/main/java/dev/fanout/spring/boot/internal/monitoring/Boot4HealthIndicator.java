@@ -15,7 +15,7 @@ public final class Boot4HealthIndicator extends AbstractHealthIndicator {
      * Creates the indicator.
      *
      * @param fanout the engine
-     * @param strict whether an unhealthy status is DOWN
+     * @param strict whether stuck delivery is DOWN
      */
     public Boot4HealthIndicator(Fanout<?> fanout, boolean strict) {
         super("fanout health check failed");
@@ -26,6 +26,6 @@ public final class Boot4HealthIndicator extends AbstractHealthIndicator {
     @Override
     protected void doHealthCheck(Health.Builder health) {
         StatusReport report = new StatusReport(fanout);
-        (strict && !report.isHealthy() ? health.down() : health.up()).withDetails(report.summary());
+        (strict && report.isStuck() ? health.down() : health.up()).withDetails(report.summary());
     }
 }

@@ -7,7 +7,7 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
 /**
  * The {@code fanout.health.*} properties.
  *
- * @param strict Whether the health is DOWN while a lane or child is stuck or the LISTEN connection is lost.
+ * @param strict Whether the health is DOWN while a lane or child is stuck.
  */
 @ConfigurationProperties(prefix = "fanout.health", ignoreUnknownFields = false)
 public record HealthProperties(@DefaultValue("false") boolean strict) {}

@@ -4,6 +4,7 @@ package dev.fanout.spring.boot.internal.monitoring;
 import dev.fanout.Audits;
 import dev.fanout.Fanout;
 import dev.fanout.Status;
+import dev.fanout.internal.bridge.EngineAccess;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -19,18 +20,21 @@ final class StatusReport {
     private final List<Status.Problem> problems;
 
     StatusReport(Fanout<?> fanout) {
-        this.status = fanout.status();
+        this.status = EngineAccess.lag(fanout);
         this.problems = fanout.inspect().problems(status);
     }
 
-    boolean isHealthy() {
-        return status.isHealthy();
+    boolean isStuck() {
+        return status.isStuck();
     }
 
     /** Returns one entry for the outbox and one per child. */
     Map<String, Object> summary() {
         Map<String, Object> report = new LinkedHashMap<>();
-        report.put("healthy", status.isHealthy());
+        report.put(
+                "healthy",
+                status.isHealthy()
+                        && problems.stream().noneMatch(problem -> problem.severity() == Status.Severity.ERROR));
         report.put(
                 "severity",
                 problems.isEmpty() ? "OK" : problems.get(0).severity().name());
