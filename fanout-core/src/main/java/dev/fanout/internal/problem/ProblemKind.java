@@ -14,7 +14,8 @@ import java.util.stream.Collectors;
 
 /**
  * The catalogue of problems: each kind with its severity, meaning and remedy. Data that is known to be lost, wrong or
- * undeliverable is an error, and a risk is a warning. {@code ProblemsPageTest} generates the entries of
+ * undeliverable is an error, and a risk is a warning. Advice is what a correct application can have.
+ * {@code ProblemsPageTest} generates the entries of
  * {@code docs/reference/problems.md} from this catalogue, so a description is Markdown with links relative to that page.
  *
  * <p>SQL and the modules that use only the public API name a kind by its {@link #id()}. The engine applies
@@ -31,11 +32,11 @@ public enum ProblemKind {
     RELAY_STUCK(Rule.ERROR, """
             Committed events do not leave the outbox, because their lane has no relay or is not draining.
             Remedy: Check the nodes' logs, and run `fanout doctor`."""),
-    RELAY_LATE(Rule.RUNTIME_WARNING, """
+    RELAY_LATE(Rule.WARNING, """
             Events wait in the outbox, but the relay is catching up, as after an import.
             Remedy: If it lasts, run `fanout doctor`, or [add
             lanes](scaling.md#add-partitions-lanes-and-nodes)."""),
-    LISTEN_DOWN(Rule.RUNTIME_WARNING, """
+    LISTEN_DOWN(Rule.WARNING, """
             Events arrive up to a second late, because this process has had no LISTEN connection for 30 s and polls
             instead (`Status.deaf()`). The database answers.
             Remedy: Check [`direct(..)`](operations.md#connections) and the connection limits."""),
@@ -61,7 +62,7 @@ public enum ProblemKind {
             The lag does not fall, because the handler hangs or is too slow. The cause names a recent failure, if any.
             Remedy: Raise the `concurrency` if the problem advises that. Otherwise look for a hanging call in the
             owner's thread dump, and run `fanout doctor`."""),
-    LATE(Rule.RUNTIME_WARNING, """
+    LATE(Rule.WARNING, """
             Events reach this child over 30 seconds late. That is normal after an import. The cause names a recent
             failure, if any.
             If the child spends most of its time in its handler, the problem gives the time per call, and the
@@ -69,12 +70,12 @@ public enum ProblemKind {
             Remedy: Wait while the lag falls. If it lasts, the handler is slower than your writes: [increase its
             throughput](projections.md#increase-throughput)."""),
     PAUSED(Rule.VARIES, """
-            The child receives nothing, because it was paused.
+            The child receives nothing, because it was paused. It is an error once events have waited for 30 seconds.
             Remedy: Run `fanout resume CHILD`."""),
-    THROTTLED(Rule.RUNTIME_WARNING, """
+    THROTTLED(Rule.WARNING, """
             The child is late because of its [rate limit](rate-limits.md).
             Remedy: Accept the lag, or run `fanout rate set`."""),
-    PARKED_EVENTS(Rule.VARIES_BUT_HEALTHY, """
+    PARKED_EVENTS(Rule.VARIES, """
             An entity's event failed, so fanout holds it back with that entity's later events. Other entities
             continue. It is only a warning while every parked entity waits for an [automatic retry](failures.md), which by
             default follows every exception for three days. A child with
@@ -82,30 +83,30 @@ public enum ProblemKind {
             fallback is a warning too.
             Remedy: Run `fanout parked list`, fix the cause, and [requeue or
             discard](recovery.md#requeue-or-discard-parked-events)."""),
-    ORDER_NOT_STRICT(Rule.RUNTIME_WARNING, """
+    ORDER_NOT_STRICT(Rule.WARNING, """
             Events can pass each other despite a [strict order](failures.md#keep-a-strict-order), because a stream was
             repartitioned, or an entity was parked without the option.
             Remedy: Return to one partition, or requeue the parked events. Then rebuild the child."""),
-    ORDER_BROKEN(Rule.ADVICE, """
+    ORDER_BROKEN(Rule.WARNING, """
             A read model that joins entities may be wrong, because an event [passed one of another entity
             type](failures.md#a-read-model-in-postgresql), or a repartition gave up a strict order. The cause names the
             first such event. The subject is `CHILD`, or `CHILD@N` for a later generation.
             Remedy: Fix the failure, and rebuild the child. Declare `joins(true)` to make other tenants' failures hold too,
             `strictOrder` to let no event pass, or `joins(false)` if the child joins nothing."""),
-    RETENTION_NEAR(Rule.WARNING_BUT_UNHEALTHY, """
+    RETENTION_NEAR(Rule.WARNING, """
             A child or queue that declares `dropBehind` is about to lose an unread event, which has used 80% of the
             [retention](projections.md#retention).
             Remedy: Let it catch up, or deploy it without `dropBehind`."""),
-    LOG_HELD(Rule.RUNTIME_WARNING, """
+    LOG_HELD(Rule.WARNING, """
             The log grows, because a child or queue instance has not read records that are older than the
             [retention](projections.md#retention). A handler that was removed without a detach does that too. Nothing is lost.
             Remedy: Resume it or let it catch up. If it is obsolete, detach the child or remove the instance. If it may miss
             events, declare `dropBehind`."""),
-    HISTORY_HELD(Rule.RUNTIME_WARNING, """
+    HISTORY_HELD(Rule.WARNING, """
             The history grows, because a rebuilding or lagging child has held back its [policy](history.md) for an
             hour.
             Remedy: Let it catch up, end its rebuild, or detach it."""),
-    ERASURE_UNHANDLED(Rule.RUNTIME_WARNING, """
+    ERASURE_UNHANDLED(Rule.WARNING, """
             A child may still hold [erased](erasure.md) data, because it has no handler for the tombstone.
             Remedy: Add one with `@OnEvent` or `on(..)`. Then rebuild, or delete the data yourself."""),
     UNUSED_STREAM(Rule.ADVICE, """
@@ -120,22 +121,23 @@ public enum ProblemKind {
     HIBERNATE_TENANT(Rule.ADVICE, """
             A handler may use Hibernate without a tenant, because fanout's threads lack your thread-local one.
             Remedy: Define a [`DeliveryContext`](tenants.md#set-the-tenant-around-a-delivery) bean."""),
-    LOST_RECORDS(Rule.ERROR_BUT_HEALTHY, """
+    LOST_RECORDS(Rule.VARIES, """
             The store lacks events, because they expired under `dropBehind` or were deleted before the child read them.
+            It is only a warning if the child declares `dropBehind`.
             Remedy: Run `fanout rebuild CHILD`. Without a reset, let the child run, and accept the loss with `fanout resolve`."""),
-    NEEDS_REBUILD(Rule.ERROR_BUT_HEALTHY, """
+    NEEDS_REBUILD(Rule.ERROR, """
             The store is incomplete or wrong, [for example](rebuild.md#when-a-child-needs-a-rebuild) after a
             database restore.
             Remedy: Run `fanout rebuild CHILD`. For handlers without `reset()`, check their effects and run
             `fanout resolve needs_rebuild --all`. After a [PostgreSQL upgrade](postgres-upgrade.md) that lost
             nothing, run `fanout upgraded` instead."""),
-    LATE_START(Rule.ERROR_BUT_HEALTHY, """
+    LATE_START(Rule.ERROR, """
             A `fromBeginning()` projection lacks the oldest events, which the log no longer held.
             Remedy: Rebuild it, or remove `fromBeginning()`."""),
     TABLES_EMPTIED(Rule.ERROR, """
             Some of fanout's tables were [emptied](operations.md#emptied-tables), and others still hold data.
             Remedy: Restore the database from a backup. In a test, empty all tables of the schema together."""),
-    DATA_LOST(Rule.ERROR_BUT_HEALTHY, """
+    DATA_LOST(Rule.ERROR, """
             Tables of fanout were [emptied](operations.md#emptied-tables) outside a test, and delivery has continued
             without their rows.
             Remedy: Restore the database from a backup. Or rebuild the children, and run `fanout resolve data_lost
@@ -144,24 +146,24 @@ public enum ProblemKind {
             The store lacks its data, because it was [emptied, recreated or
             replaced](rebuild.md#detect-an-emptied-store). It is only a warning for a generation before its switch.
             Remedy: Rebuild the child. Repeat a rebuild that was running."""),
-    FOREIGN_VERSION(Rule.ERROR_BUT_HEALTHY, """
+    FOREIGN_VERSION(Rule.ERROR, """
             The store ignores new events, because it holds [higher versions from another
             database](rebuild.md#detect-versions-from-another-database), as after a staging reset.
             Remedy: Check that nothing else feeds the store, then run `fanout rebuild CHILD`."""),
-    FOREIGN_STORE(Rule.ERROR_BUT_HEALTHY, """
+    FOREIGN_STORE(Rule.ERROR, """
             The child writes nothing and keeps its position, because [another database
             owns](opensearch.md#environments-and-tests) its index or Redis keys. Or several databases wrote there before
             the upgrade, and all still do.
             Remedy: Give each environment its own store: `fanout.index-prefix` for OpenSearch, another sink name or server for
             Redis. Only if this database has replaced the owner, run `fanout upgraded`, `fanout restored` or `fanout rebuild
             CHILD --force`: they overwrite the owner's data. Shards and databases per tenant declare `shared()`."""),
-    STORE_UNCHECKED(Rule.RUNTIME_WARNING, """
+    STORE_UNCHECKED(Rule.WARNING, """
             `storeId()` fails, so fanout cannot tell whether the store was emptied.
             Remedy: Check the connection to the store, and the account's permissions."""),
-    REBUILDING(Rule.RUNTIME_WARNING, """
+    REBUILDING(Rule.WARNING, """
             The store is incomplete until its rebuild ends.
             Remedy: Wait with `fanout rebuild --follow CHILD`."""),
-    BACKFILL_WAITING(Rule.RUNTIME_WARNING, """
+    BACKFILL_WAITING(Rule.WARNING, """
             A `fromHistory()` child receives nothing yet, or a stream does not yet get the events that it
             [includes](../recipes/add-a-read-model.md#during-the-deploy).
             Remedy: Finish the rollout, and let running rebuilds end."""),
@@ -169,25 +171,25 @@ public enum ProblemKind {
             A rebuild fails and retries. It is an error if the reset or backfill is stuck.
             Remedy: Fix the cause, give up the event that it names, or run `fanout rebuild --cancel CHILD`. A
             [failing reset](rebuild.md#when-the-reset-fails) stops delivery, and cancelling it omits the parked events."""),
-    REBUILD_STALLED(Rule.RUNTIME_WARNING, """
+    REBUILD_STALLED(Rule.WARNING, """
             Comparing or dropping a generation has failed or hung for a minute, or the child's delay was shortened
             during a blue/green rebuild.
             Remedy: See the owner's log or thread dump. After a change of delay, cancel the rebuild and start it
             again."""),
-    REBUILD_INCOMPLETE(Rule.RUNTIME_WARNING, """
+    REBUILD_INCOMPLETE(Rule.WARNING, """
             A store may lack [pruned data](history.md#rebuild-after-latest), events that went to other streams, or
             events from before a read model or a `fromHistory` child accepted them. The subject is `CHILD`, or `CHILD@N` for a later generation.
             Remedy: After the rollout, run `fanout rebuild CHILD`. For other streams, [follow the printed remedy](../recipes/add-a-read-model.md).
             If events were pruned, [import your current rows](../recipes/add-a-read-model.md#if-the-history-is-pruned) instead, and
             run `fanout resolve rebuild_incomplete CHILD`. If no release needs the events, even after a rollback, only resolve it."""),
-    SWITCH_BLOCKED(Rule.RUNTIME_WARNING, """
+    SWITCH_BLOCKED(Rule.WARNING, """
             The old generation keeps serving, because a blue/green switch would lose events or their effects.
             Remedy: [Requeue, cancel or force the switch](rebuild.md#when-the-switch-is-blocked)."""),
-    DEAD_QUEUE_ITEMS(Rule.ERROR_BUT_HEALTHY, """
+    DEAD_QUEUE_ITEMS(Rule.ERROR, """
             Items are dead because their handler failed, or are requeued and have not succeeded yet. In a FIFO queue, an
             item whose retries have ended holds back its entity.
             Remedy: Run `fanout queue dead`, fix the cause, and requeue or discard."""),
-    UNCONSUMED_QUEUE(Rule.RUNTIME_WARNING, """
+    UNCONSUMED_QUEUE(Rule.WARNING, """
             Items accumulate, because an instance has had no consumer for 5 minutes.
             Remedy: Start the consumer, or remove the instance."""),
     QUEUE_LATE(Rule.ADVICE, """
@@ -195,34 +197,35 @@ public enum ProblemKind {
             jobs. The problem gives the time per call.
             Remedy: If the items should arrive sooner, raise the consumer's `concurrency` and the instance's `inFlight`
             as the problem says."""),
-    QUEUE_ITEMS_STALLED(Rule.RUNTIME_WARNING, """
+    QUEUE_ITEMS_STALLED(Rule.WARNING, """
             An item keeps returning: it was delivered three times, and is 30 s old with a failure or 5 minutes old
             without one.
             Remedy: Fix the cause, or return `Outcome.park`."""),
-    QUEUE_INSTANCES_FAILING(Rule.RUNTIME_WARNING, """
+    QUEUE_INSTANCES_FAILING(Rule.WARNING, """
             Every call for some instances has failed for 30 s, as when their endpoints are down. The other instances
             continue.
             Remedy: Run `fanout queue failing QUEUE`. The retries are automatic; pause or remove an instance that stays down.
             If each instance is one target, declare `backOffByInstance` to call it less often."""),
-    QUEUE_HANDLER_HANGING(Rule.RUNTIME_WARNING, """
+    QUEUE_HANDLER_HANGING(Rule.WARNING, """
             A handler call has run for 5 min and for longer than its lease.
             Remedy: Take a thread dump, or raise the lease."""),
-    QUEUE_FILTER_FAILING(Rule.ERROR_BUT_HEALTHY, """
+    QUEUE_FILTER_FAILING(Rule.ERROR, """
             An instance lacks events, because its filter function fails.
             Remedy: Fix the function. Requeue what it parked if the retries have ended."""),
-    QUEUE_LOST_RECORDS(Rule.ERROR_BUT_HEALTHY, """
-            An instance missed events, because they expired under `dropBehind` before it read them.
+    QUEUE_LOST_RECORDS(Rule.VARIES, """
+            An instance missed events, because they expired before it read them.
+            It is only a warning if the queue declares `dropBehind`.
             Remedy: Repair what its consumer missed. Then run `fanout resolve queue_lost_records QUEUE`."""),
-    IGNORED_TENANT(Rule.ERROR_BUT_HEALTHY, """
+    IGNORED_TENANT(Rule.ERROR, """
             A `@FanoutConsumer` without `tenant` missed another tenant's event, because it shares its queue or does not declare it.
             Or items wait in a tenant's own instance, which no running node declares.
             Remedy: Give the bean a queue of its own and set `stream`, or set `tenant` to `"default"`. For a tenant's own instance,
             start its consumer, or deploy once with `ALL_TENANTS`."""),
-    ITEMS_SKIPPED(Rule.ERROR_BUT_HEALTHY, """
+    ITEMS_SKIPPED(Rule.ERROR, """
             A consumer of `ALL_INSTANCES` skipped items without a method.
             Remedy: Add the method and enqueue the events again, or narrow the instances' filters. Then run `fanout
             resolve`."""),
-    TIMER_REFUSED(Rule.ERROR_BUT_HEALTHY, """
+    TIMER_REFUSED(Rule.ERROR, """
             A [timer](timers.md)'s append fails, for example because its stream was deleted. The timer is retried
             with `retryBackoff`, and blocks no other. The status lists the oldest 20.
             Remedy: Fix the cause, or run `fanout cancel-timer KEY`."""),
@@ -230,7 +233,7 @@ public enum ProblemKind {
             A timer of a deleted entity was dropped in the last day. The status shows the last one of each entity
             type, and the log names all.
             Remedy: Cancel an entity's timers when you delete it. Then run `fanout resolve`."""),
-    TIMER_SKIPPED(Rule.RUNTIME_WARNING, """
+    TIMER_SKIPPED(Rule.WARNING, """
             A rebuild ignored a `schedule` or `cancel` of a child that may have missed events: it started late,
             needed a rebuild, had discarded events, was switched with parked ones, or had a narrower filter. The subject is the child,
             and the warning does not expire.
@@ -245,22 +248,22 @@ public enum ProblemKind {
             A process may serve stale data, because its [subscriptions](subscriptions.md) are behind by
             `LagLimits.late` (30 seconds).
             Remedy: Check its log and its database connection."""),
-    SUBSCRIBER_SLOW(Rule.RUNTIME_WARNING, """
+    SUBSCRIBER_SLOW(Rule.WARNING, """
             One subscriber is behind by `LagLimits.late`, because its calls block or are slow.
             Remedy: Take a thread dump. Give writes to clients a timeout."""),
-    SUBSCRIBER_FAILING(Rule.RUNTIME_WARNING, """
+    SUBSCRIBER_FAILING(Rule.WARNING, """
             A subscriber threw or met an unreadable event in the last minute, and received a gap.
             Remedy: Fix the cause, which that process has logged."""),
     AUDIT_FINDINGS(Rule.ERROR, """
             The store has missing, different or excess entries, as after a manual edit or a forgotten `append`.
             Remedy: [List them, find the cause and repair](audit.md#results)."""),
-    AUDIT_FAILING(Rule.WARNING_BUT_UNHEALTHY, """
+    AUDIT_FAILING(Rule.WARNING, """
             The source or store cannot be read, or no entry's expected content is known.
             Remedy: Fix the source or the connection. The audit retries."""),
-    AUDIT_STOPPED(Rule.WARNING_BUT_UNHEALTHY, """
+    AUDIT_STOPPED(Rule.WARNING, """
             The store is unchecked, because no node has run the audit for a minute.
             Remedy: Start a node. For an obsolete audit, run `fanout audit remove NAME` or `audits().remove(name)`."""),
-    AUDIT_OVERDUE(Rule.WARNING_BUT_UNHEALTHY, """
+    AUDIT_OVERDUE(Rule.WARNING, """
             The last complete pass is too old, because the audit is slow or waits.
             Remedy: Raise `rowsPerSecond` or `overdueAfter`. If the audit waits, attach the child or finish its
             rebuild."""),
@@ -269,7 +272,7 @@ public enum ProblemKind {
             written safely.
             Remedy: Correct the cause, and check the expected values. Then repair with a sufficient `--max`, or
             correct the store yourself."""),
-    AUDIT_INCOMPLETE(Rule.RUNTIME_WARNING, """
+    AUDIT_INCOMPLETE(Rule.WARNING, """
             The last pass skipped over a tenth of the entries.
             Remedy: Check that the child runs without parked entities, the history keeps the newest events, and a
             row always gives the same content."""),
@@ -282,9 +285,9 @@ public enum ProblemKind {
             Remedy: [Install](document-operations.md#triggers) them with the SQL from `Documents.triggerSql`, enable them, or
             make the owner an appender. A refresh follows."""),
     DOCUMENT_LEFTOVER(Rule.ADVICE, """
-            A table has triggers that the definition no longer needs. The warning is withheld while another version
+            A table has triggers that the definition no longer needs. The advice is withheld while another version
             is known to run. A node's version is known once it has run the resolver or the refresher; with other
-            nodes, the warning waits for an hour after the last start and names them.
+            nodes, it waits for an hour after the last start and names them.
             Remedy: Run the `drop function … cascade` that it gives, unless a named node, a planned deploy or a
             rollback needs the triggers."""),
     DOCUMENT_DEFINITION(Rule.ERROR, """
@@ -325,7 +328,7 @@ public enum ProblemKind {
             Remedy: Check that the role sees every row to publish; if not, give it `BYPASSRLS` or a policy
             `using (true)`. Only then call `allowRowSecurity()`, because a hidden row then counts as deleted, and its
             document is deleted from the stores."""),
-    DOCUMENT_DRIFT(Rule.RUNTIME_WARNING, """
+    DOCUMENT_DRIFT(Rule.WARNING, """
             The [sweep](document-operations.md#the-sweep) found a difference that no recorded change explains. The warning
             ends after ten minutes and one pass without another.
             Remedy: Look for writes under `session_replication_role = replica`, a table that is not watched, a
@@ -336,19 +339,19 @@ public enum ProblemKind {
     DOCUMENT_CLOCK(Rule.ADVICE, """
             The query reads the clock, which only the sweep follows.
             Remedy: Store the timestamp and compare it when you read, or accept the delay with `unwatched("now")`."""),
-    DOCUMENT_SWEEP(Rule.ADVICE, """
+    DOCUMENT_SWEEP(Rule.WARNING, """
             The sweep has failed three times in a row, for example because a table is locked or listing ids takes over
             20 seconds.
             Remedy: For a lock, wait for the transaction that holds it, or end it. Otherwise correct the query or the
             rows, or index the id."""),
-    DOCUMENT_CHILD(Rule.ADVICE_AS_ERROR, """
+    DOCUMENT_CHILD(Rule.ERROR, """
             A child [lacks the documents](documents.md#add-or-filter-a-child) from before it was attached.
             Remedy: Rebuild it, call `republish()`, or name it in `partialChildren`."""),
-    DOCUMENT_ORPHANED(Rule.RUNTIME_WARNING, """
+    DOCUMENT_ORPHANED(Rule.WARNING, """
             Triggers have recorded changes for over a minute, and `NAME.resolver` is not attached.
             Remedy: Start an application that declares the documents. If they were removed, drop their trigger
             functions with `cascade`, and delete their rows from `document_change`."""),
-    DOCUMENT_BACKLOG(Rule.RUNTIME_WARNING, """
+    DOCUMENT_BACKLOG(Rule.WARNING, """
             A large change is unfinished after five minutes.
             Remedy: Check that the child `NAME.refresher` runs."""),
     MAPPING_CHANGED(Rule.ADVICE, """
@@ -377,30 +380,30 @@ public enum ProblemKind {
             deletion. If the topic is compacted, it keeps the deleted keys.
             Remedy: Allow the producer `DescribeConfigs` on the topic. If the topic is compacted, then rebuild.
             Otherwise run `fanout resolve`."""),
-    FILTER_ROLLOUT(Rule.ERROR_BUT_HEALTHY, """
+    FILTER_ROLLOUT(Rule.ERROR, """
             A child has parked events that only [a rolled-back release accepts](changing-streams.md#roll-back-a-filter), or it
             has filtered those of a second service that used its name.
             Remedy: Deploy a release that accepts them, and fanout requeues them. `fanout resolve` drops them."""),
-    NAME_CONFLICT(Rule.ERROR_BUT_HEALTHY, """
+    NAME_CONFLICT(Rule.ERROR, """
             Running processes declare [different handlers with one name](changing-streams.md#use-a-name-in-one-service).
             Remedy: Rename the handler that was added last, or finish the rollout."""),
-    HANDLER_DETACHED(Rule.ADVICE_AS_ERROR, """
+    HANDLER_DETACHED(Rule.ERROR, """
             A running process declares a `@FanoutHandler` that was detached or renamed.
             Remedy: Call `children().attach(name)` in that process, or rename or remove the handler."""),
-    EVENTS_NOT_ROUTED(Rule.ADVICE_AS_ERROR, """
+    EVENTS_NOT_ROUTED(Rule.ERROR, """
             A `@FanoutHandler` or a stream has missed events that went [only to other
             streams](changing-streams.md#add-or-remove-an-entity-type).
             Remedy: Declare the stream in the publisher, or let it include the others. If you intend this, set the
             handler's `stream`, or append with `publish(..)`. Then run `fanout resolve`. A stream's report returns only
             for another entity type or a new child."""),
-    ITEMS_UNHANDLED(Rule.ERROR_BUT_HEALTHY, """
+    ITEMS_UNHANDLED(Rule.ERROR, """
             In the last day, items became dead because no running release handles their types.
             Remedy: Deploy the handler and requeue, unless you removed it on purpose. Then run `fanout resolve`."""),
-    INSTANCE_FILTER_NARROWED(Rule.RUNTIME_WARNING, """
+    INSTANCE_FILTER_NARROWED(Rule.WARNING, """
             Another process narrowed a declared instance's filter for a while.
             Remedy: Check for missed events. Upgrade all processes, and do not `register` a declared instance. Then
             run `fanout resolve`."""),
-    HISTORY_NOT_PRUNED(Rule.RUNTIME_WARNING, """
+    HISTORY_NOT_PRUNED(Rule.WARNING, """
             The history grows, because expired entities wait for an index.
             Remedy: Create the index that the problem names.""");
 
@@ -410,28 +413,18 @@ public enum ProblemKind {
     /** The validity of a report that only a repair or an operator ends. */
     public static final Duration UNTIL_RESOLVED = Duration.ofDays(36_500);
 
-    /** The severity that operators see, and the severity that health probes count. */
+    /** How a kind gets its severity. */
     private enum Rule {
-        /** A correct application can have it merely because of what it declares, so no probe counts it. */
-        ADVICE(Severity.WARNING, Severity.WARNING),
-        /** Advice that means missing data unless the application intends it. */
-        ADVICE_AS_ERROR(Severity.ERROR, Severity.WARNING),
-        /** Something has gone wrong or is under way at run time. {@code fanout status} exits with 1. */
-        RUNTIME_WARNING(Severity.WARNING, Severity.WARNING),
-        ERROR(Severity.ERROR, Severity.ERROR),
-        ERROR_BUT_HEALTHY(Severity.ERROR, Severity.WARNING),
-        WARNING_BUT_UNHEALTHY(Severity.WARNING, Severity.ERROR),
+        ADVICE(Severity.ADVICE),
+        WARNING(Severity.WARNING),
+        ERROR(Severity.ERROR),
         /** A warning that becomes an error once the reporter knows that data is affected. */
-        VARIES(Severity.WARNING, Severity.WARNING),
-        /** The same, but always a warning for probes. */
-        VARIES_BUT_HEALTHY(Severity.WARNING, Severity.WARNING);
+        VARIES(Severity.WARNING);
 
-        private final Severity shown;
-        private final Severity health;
+        private final Severity lowest;
 
-        Rule(Severity shown, Severity health) {
-            this.shown = shown;
-            this.health = health;
+        Rule(Severity lowest) {
+            this.lowest = lowest;
         }
     }
 
@@ -439,14 +432,8 @@ public enum ProblemKind {
             Arrays.stream(values()).collect(Collectors.toUnmodifiableMap(ProblemKind::id, kind -> kind));
 
     /** Only the inspector finds these. A report with such a name is the application's own, and keeps its severity. */
-    private static final Set<ProblemKind> NEVER_REPORTED = EnumSet.of(
-            LOST_RECORDS,
-            NEEDS_REBUILD,
-            PARKED_EVENTS,
-            DEAD_QUEUE_ITEMS,
-            QUEUE_LOST_RECORDS,
-            QUEUE_FILTER_FAILING,
-            RETENTION_NEAR);
+    private static final Set<ProblemKind> NEVER_REPORTED =
+            EnumSet.of(RELAY_STUCK, STUCK, NEEDS_REBUILD, DEAD_QUEUE_ITEMS, QUEUE_FILTER_FAILING);
 
     /** The kinds that a search sink reports for its serving index. A rebuild ends them. */
     public static final Set<ProblemKind> OF_INDEX = Set.of(MAPPING_CHANGED, METADATA_SEARCHED, KEYWORDS_SEARCHED);
@@ -465,39 +452,12 @@ public enum ProblemKind {
         return Optional.ofNullable(BY_ID.get(id));
     }
 
-    /** Returns a stored report with the severity that operators see. The inverse of {@link #healthSeverity}. */
+    /** Gives a stored warning the severity of its kind. Release 0.12 stores advice and some errors as warnings. */
     public static Problem classify(Problem report) {
-        return storedDifferently(report)
+        return of(report.kind())
+                .filter(kind -> report.severity() == Severity.WARNING && !NEVER_REPORTED.contains(kind))
                 .map(kind -> kind.problem(report.subject(), report.summary(), report.cause(), report.remedy()))
                 .orElse(report);
-    }
-
-    /**
-     * Returns the severity that health probes count for a report. The database MUST store this one, because a node of
-     * an earlier release is unhealthy exactly while it reads a stored error.
-     */
-    public static Severity healthSeverity(Problem report) {
-        return storedDifferently(report).map(kind -> kind.rule.health).orElse(report.severity());
-    }
-
-    /** Returns the severity that probes count for a problem that the inspector found. */
-    public static Severity probeSeverity(Problem found) {
-        return of(found.kind())
-                .filter(NEVER_REPORTED::contains)
-                .map(kind -> kind.rule.health)
-                .orElse(healthSeverity(found));
-    }
-
-    /** Returns whether a problem is advice. An error that the application reports under such a name is not. */
-    public static boolean isAdvice(Problem problem) {
-        return of(problem.kind())
-                .filter(kind -> kind.rule == Rule.ADVICE || kind.rule == Rule.ADVICE_AS_ERROR)
-                .filter(kind -> healthSeverity(problem) == Severity.WARNING)
-                .isPresent();
-    }
-
-    private static Optional<ProblemKind> storedDifferently(Problem report) {
-        return of(report.kind()).filter(kind -> kind.rule.shown != kind.rule.health && !NEVER_REPORTED.contains(kind));
     }
 
     /** Returns the value of {@link Problem#kind()}. */
@@ -516,12 +476,12 @@ public enum ProblemKind {
 
     /** Returns the severity, or the lower one if it varies. */
     public Severity severity() {
-        return rule.shown;
+        return rule.lowest;
     }
 
     /** Returns the severity, given whether data is known to be stuck or wrong. Most kinds have only one. */
     public Severity severity(boolean affectsData) {
-        return (rule == Rule.VARIES || rule == Rule.VARIES_BUT_HEALTHY) && affectsData ? Severity.ERROR : rule.shown;
+        return rule == Rule.VARIES && affectsData ? Severity.ERROR : rule.lowest;
     }
 
     /** Returns what an operator sees, why, and the general remedy. A problem's own remedy also names its subject. */
