@@ -3,7 +3,7 @@ package dev.fanout.testkit.simulation;
 
 import dev.fanout.Status;
 import dev.fanout.StoreUnavailableException;
-import dev.fanout.internal.problem.ProblemKind;
+import dev.fanout.internal.bridge.EngineAccess;
 import dev.fanout.internal.store.Storage;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import java.time.Duration;
@@ -215,12 +215,30 @@ public final class Simulation {
         context.throwIfViolated();
     }
 
+    /** The workloads cause some errors on purpose, which only an operator ends. An audit must be running again. */
+    private static boolean mayRemain(Status.Problem problem) {
+        return switch (problem.kind()) {
+            case "late_start",
+                    "data_lost",
+                    "items_unhandled",
+                    "filter_rollout",
+                    "events_not_routed",
+                    "timer_refused",
+                    "name_conflict",
+                    "handler_detached",
+                    "foreign_store" -> true;
+            case "audit_failing", "audit_stopped", "audit_overdue" -> false;
+            default -> problem.severity() != Status.Severity.ERROR;
+        };
+    }
+
     private static boolean isHealthy(Node node) {
         try {
-            Status status = node.fanout().status();
+            Status status = EngineAccess.lag(node.fanout());
             return status.isDrained()
-                    && status.isHealthy()
-                    && status.problems().stream().noneMatch(ProblemKind.FOREIGN_VERSION::is);
+                    && !status.isStuck()
+                    && !status.deaf()
+                    && status.problems().stream().allMatch(Simulation::mayRemain);
         } catch (StoreUnavailableException notOpenYet) {
             return false;
         }
