@@ -55,7 +55,7 @@ class ConsequencesTest {
     }
 
     @Test
-    void stopped_nodes_are_one_problem_and_only_what_has_a_backlog_is_critical() throws Exception {
+    void stopped_nodes_are_one_problem_with_the_same_severities_in_text_and_json() throws Exception {
         Fanout<Connection> node = start(shop());
         pause(node, "search");
         append(node);
@@ -67,17 +67,16 @@ class ConsequencesTest {
         List<String> expected = List.of(
                 "critical no node is running",
                 "- critical lane 0 is stuck",
-                "- critical search has no node",
-                "- warning forward has no node",
-                "- warning hooks has no node",
-                "- warning onward has no node");
-        Console console = console(LagLimits.defaults());
-        assertThat(outline(console)).as("a console's first page").isEqualTo(expected);
+                "- critical forward has no node",
+                "- critical hooks has no node",
+                "- critical onward has no node",
+                "- critical search has no node");
+        Console console = console(LagLimits.defaults().late(Duration.ofSeconds(1)));
         assertShown(console, expected);
         assertThat(badges(console))
                 .containsExactlyInAnyOrder(
-                        "search bad No node", "forward warn No node", "hooks warn No node", "onward warn No node");
-        assertThat(page(console, "/child", Map.of("name", "hooks"))).doesNotContain("badge bad");
+                        "search bad No node", "forward bad No node", "hooks bad No node", "onward bad No node");
+        assertThat(page(console, "/child", Map.of("name", "hooks"))).doesNotContain("badge warn");
         assertThat(run("status").exits(2).out()).containsPattern("hooks +delivered +no node");
         assertThat(json())
                 .containsExactly(
@@ -108,8 +107,8 @@ class ConsequencesTest {
             Console console = console(LagLimits.defaults());
             assertShown(
                     console,
-                    List.of("critical node b is dead", "- warning mail has no node", "- warning sms has no node"));
-            assertThat(badges(console)).contains("mail warn No node", "search ok Healthy");
+                    List.of("critical node b is dead", "- critical mail has no node", "- critical sms has no node"));
+            assertThat(badges(console)).contains("mail bad No node", "search ok Healthy");
             network.resume();
             other.close();
         }
@@ -123,9 +122,9 @@ class ConsequencesTest {
         assertShown(
                 console(LagLimits.defaults()),
                 List.of(
-                        "warning some children have no node",
-                        "- warning mail has no node",
-                        "- warning sms has no node"));
+                        "critical some children have no node",
+                        "- critical mail has no node",
+                        "- critical sms has no node"));
         run("status").exits(2);
         assertThat(json()).containsExactly("critical unowned mail", "critical unowned sms");
     }
