@@ -90,7 +90,8 @@ class StalledItemsTest extends VirtualScene {
         assertThat(handled).isEmpty();
         assertThat(queue.dead("worker", 10)).isEmpty();
         assertThat(failures).isEqualTo(3 * Settings.defaults().attempts());
-        assertThat(fanout.status().isHealthy()).isTrue();
+        assertThat(fanout.status().isStuck()).isFalse();
+        assertThat(fanout.status().isHealthy()).isFalse();
     }
 
     @Test

@@ -185,7 +185,7 @@ class InspectorTest {
         assertThat(stuckChildren(inspector.observeStatus())).hasSize(5);
 
         application.start();
-        eventually(() -> assertThat(inspector.observeStatus().isHealthy()).isTrue());
+        eventually(() -> assertThat(inspector.observeStatus().isStuck()).isFalse());
 
         pauseSearch();
         append(ORDER, "placed");
@@ -279,7 +279,7 @@ class InspectorTest {
             try (Fanout<Connection> reader = openTool(reading)) {
                 eventually(() -> assertThat(reader.children().parked("search")).hasSize(1));
                 eventually(() ->
-                        assertThat(reader.inspect().observeStatus().isHealthy()).isTrue());
+                        assertThat(reader.inspect().observeStatus().isStuck()).isFalse());
                 assertThat(reader.status().allChildren()).hasSize(8);
                 assertThat(reader.inspect().topology().children()).hasSize(5);
                 assertThat(reader.inspect().deliveries(POISON)).hasSize(4);

@@ -117,14 +117,17 @@ class DeafNodeTest {
                 Fanout<Connection> node = node(Engines.BRISK)) {
             node.start();
             Status status = Awaitility.await().atMost(Engines.PATIENCE).until(node::status, Status::deaf);
-            assertThat(status.isHealthy()).isFalse();
+            assertThat(node.inspect().problems(status))
+                    .filteredOn(problem -> problem.kind().equals("listen_down"))
+                    .map(Status.Problem::severity)
+                    .containsExactly(Status.Severity.WARNING);
             Awaitility.await().atMost(Engines.PATIENCE).until(() -> attempts.size() >= 3);
             Awaitility.await()
                     .atMost(Engines.PATIENCE)
                     .until(() -> warnings.ofAnyLevel().contains("kind=listen_down"));
 
             ears.resume();
-            Awaitility.await().atMost(Engines.PATIENCE).until(node::status, Status::isHealthy);
+            Awaitility.await().atMost(Engines.PATIENCE).until(node::status, now -> now.isHealthy() && !now.deaf());
             assertThat(database.number(LISTENERS)).isOne();
             assertThat(warnings.lines())
                     .filteredOn(line -> line.contains("problem started kind=listen_down"))
