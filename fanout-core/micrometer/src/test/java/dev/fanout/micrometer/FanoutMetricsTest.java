@@ -238,7 +238,7 @@ class FanoutMetricsTest {
     }
 
     @Test
-    void a_broken_order_shows_for_any_generation_of_its_child_and_stays_advice() {
+    void a_broken_order_shows_for_any_generation_of_its_child_and_is_a_warning() {
         Fanout<Connection> fanout =
                 started(b -> b.child("view", c -> c.of("orders").transactional((event, tx) -> Outcome.applied()))
                         .child("views", c -> c.of("orders").transactional((event, tx) -> Outcome.applied())));
@@ -250,8 +250,8 @@ class FanoutMetricsTest {
 
             awaitValue("fanout_order_broken{child=\"view\"}", 1);
             awaitValue("fanout_order_broken{child=\"views\"}", 0);
-            awaitValue("fanout_severity", 0);
-            awaitValue("fanout_problem_warnings", 0);
+            awaitValue("fanout_severity", 1);
+            awaitValue("fanout_problem_warnings", 1);
             fanout.resolve("order_broken", subject);
         }
         awaitValue("fanout_order_broken", 0);

@@ -85,8 +85,15 @@ class AdviceTest {
         node.start();
         awaitKinds(List.of("document_clock"));
 
-        assertProbesPass(0);
-        assertThat(run("status").out()).startsWith("WARNING: ").contains("now");
+        assertProbesPass();
+        assertThat(run("status").out()).startsWith("ADVICE: ").contains("now");
+        assertThat(run("status --json").json().path("severity").asString()).isEqualTo("advice");
+        assertThat(run("doctor --json").json().at("/findings/0/severity").asString())
+                .isEqualTo("advice");
+        assertThat(database.column(
+                        "select severity from fanout.problem union select severity from fanout.document_problems"))
+                .as("what a node of the previous release can read")
+                .containsExactly("WARNING");
         run("status --strict").exits(1);
         run("doctor --strict").exits(1);
     }
@@ -101,8 +108,7 @@ class AdviceTest {
         advice.forEach(problem -> node.report(problem, Duration.ofHours(1)));
         awaitKinds(advice.stream().map(Problem::kind).toList());
 
-        // The gauge of the worst severity keeps every error, here document_child.
-        assertProbesPass(2);
+        assertProbesPass();
 
         node.report(ProblemKind.STORE_UNCHECKED.problem("search", "cause", "remedy"), Duration.ofHours(1));
         run("status").exits(1);
@@ -110,12 +116,12 @@ class AdviceTest {
     }
 
     @Test
-    void a_paused_child_does_not_fail_the_doctor() {
+    void a_paused_child_is_a_warning_for_the_status_and_the_doctor() {
         startWithOneChild();
         run("pause search").exits(0);
         awaitKinds(List.of("paused"));
 
-        assertThat(run("doctor").exits(0).out()).contains("paused");
+        assertThat(run("doctor").exits(1).out()).contains("paused");
         run("doctor --strict").exits(1);
         run("status").exits(1);
     }
@@ -134,7 +140,7 @@ class AdviceTest {
                         .containsExactlyInAnyOrderElementsOf(kinds));
     }
 
-    private void assertProbesPass(int worstSeverity) {
+    private void assertProbesPass() {
         assertThat(node.status().isHealthy()).isTrue();
         run("status").exits(0);
         run("doctor").exits(0);
@@ -143,7 +149,7 @@ class AdviceTest {
             metrics.bind(node, registry);
             await().atMost(PATIENCE)
                     .until(() -> registry.get("fanout.severity").gauge().value() >= 0);
-            assertThat(registry.get("fanout.severity").gauge().value()).isEqualTo(worstSeverity);
+            assertThat(registry.get("fanout.severity").gauge().value()).isZero();
             assertThat(registry.get("fanout.problem.warnings").gauge().value()).isZero();
             assertThat(registry.get("fanout.problem.errors").gauge().value()).isZero();
         }

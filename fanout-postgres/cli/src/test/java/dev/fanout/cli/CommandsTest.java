@@ -148,7 +148,7 @@ class CommandsTest {
     void status_leads_from_a_parked_entity_to_its_requeue() throws Exception {
         app.park(A, "mapping rejects field price");
 
-        assertThat(run("status").exits(1).out())
+        assertThat(run("status").exits(2).out())
                 .startsWith(
                         "CRITICAL: search has 1 parked event: mapping rejects field price\n  next:  fanout parked list search\n");
         assertThat(run("parked list search").exits(0).out())
@@ -313,7 +313,7 @@ class CommandsTest {
     void restored_marks_the_projection_and_rebuild_repairs_it() throws Exception {
         app.deliver(A);
         assertThat(run("restored --yes").exits(0).out()).contains("fanout rebuild search");
-        assertThat(run("status").exits(1).out()).contains("search needs a rebuild");
+        assertThat(run("status").exits(2).out()).contains("search needs a rebuild");
         run("rebuild search --follow").exits(4);
         assertThat(run("rebuild search --beside").exits(4).err()).contains("Generations");
 

@@ -316,8 +316,12 @@ class PlantedFaultsTest {
     void records_that_an_instance_has_lost_stay_in_the_status() {
         node.queue("hooks").register(InstanceSpec.of("billing"));
         database.execute("update fanout.queue_instance set lost = 2");
-
+        database.execute("update fanout.attachment set drop_behind = true where child = 'hooks'");
         assertThat(Run.of(Run.environment(database), "status").exits(1).out())
+                .startsWith("WARNING: an instance of hooks");
+        database.execute("update fanout.attachment set drop_behind = false where child = 'hooks'");
+
+        assertThat(Run.of(Run.environment(database), "status").exits(2).out())
                 .startsWith("CRITICAL: an instance of hooks may have missed events: retention removed 2 records");
 
         runRemedy("queue_lost_records", "--yes");

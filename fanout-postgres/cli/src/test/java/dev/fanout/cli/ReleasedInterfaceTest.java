@@ -89,7 +89,7 @@ class ReleasedInterfaceTest {
         app.park(A, "invalid");
         app.park(B, "invalid");
         eventually(() -> Run.of(environment, "status", "--json").out().contains("\"lastError\":{"));
-        run(1, "status", "");
+        run(2, "status", "");
         runUntilFirstLine("watch");
         run(0, "parked list", "search --limit 1");
         run(0, "parked show", "search asset a --payloads");

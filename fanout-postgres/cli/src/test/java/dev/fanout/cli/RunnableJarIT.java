@@ -74,7 +74,7 @@ class RunnableJarIT {
                             .err())
                     .contains("Finished migrating schema other")
                     .doesNotContain("without Flyway");
-            Run status = run(environment, "status").exits(1);
+            Run status = run(environment, "status").exits(2);
             assertThat(status.out()).contains("größer als 日本");
             assertThat(status.err()).isEmpty();
             assertThat(run(environment, "trace asset \"$(printf '\\303\\251')\" --json")

@@ -90,7 +90,7 @@ class SeveritySurfacesTest {
     }
 
     @Test
-    void events_at_risk_are_a_warning_and_lost_events_are_an_error_until_accepted() throws Exception {
+    void a_loss_is_a_warning_under_drop_behind_and_otherwise_an_error_until_accepted() throws Exception {
         try (Fanout<Connection> declaring = withSearch().build();
                 Fanout<Connection> relay = builder().build()) {
             relay.start();
@@ -106,7 +106,13 @@ class SeveritySurfacesTest {
         database.execute("delete from fanout.log where position = 0");
         fanout.start();
         until(() -> fanout.status().isDrained() && kinds().equals(List.of("lost_records")));
-        assertErrorThatProbesIgnore("lost_records", "search", "FanoutNeedsRebuild");
+        database.execute("update fanout.attachment set drop_behind = true");
+        assertListed(Severity.WARNING, "search", List.of("lost_records"));
+        assertWorst(Severity.WARNING, "FanoutWarningReported");
+        until(() -> gauge("fanout.lost.events") == 1);
+
+        database.execute("update fanout.attachment set drop_behind = false");
+        assertError("lost_records", "search", "FanoutNeedsRebuild");
         assertThat(run("status").out()).containsOnlyOnce("retention removed");
 
         run("resolve lost_records search").exits(5);
@@ -124,7 +130,7 @@ class SeveritySurfacesTest {
         fanout.inTransaction(tx -> fanout.append(tx, changed()));
         until(() -> kinds().equals(List.of("filter_rollout")));
 
-        assertThat(run("status").exits(1).out()).startsWith("CRITICAL: search has parked the events of 1 entity");
+        assertThat(run("status").exits(2).out()).startsWith("CRITICAL: search has parked the events of 1 entity");
         assertThat(run("resolve filter_rollout search").exits(5).err()).contains("drop the events");
 
         run("resolve filter_rollout search --yes").exits(0);
@@ -146,23 +152,21 @@ class SeveritySurfacesTest {
         open(builder()).start();
         until(() -> kinds().equals(List.of("timer_refused")));
 
-        assertErrorThatProbesIgnore("timer_refused", "default/expiry", "FanoutErrorReported");
+        assertError("timer_refused", "default/expiry", "FanoutErrorReported");
         assertThat(run("resolve timer_refused default/expiry --yes").exits(4).err())
                 .contains("cancel-timer");
         run("cancel-timer expiry --yes").exits(0);
         assertThat(fanout.inspect().worstSeverity(fanout.status())).isEmpty();
     }
 
-    private void assertErrorThatProbesIgnore(String kind, String subject, String alert) throws Exception {
+    private void assertError(String kind, String subject, String alert) throws Exception {
         assertListed(Severity.ERROR, subject, List.of(kind));
         assertWorst(Severity.ERROR, alert);
-        assertThat(fanout.status().isHealthy()).isTrue();
-        until(() -> gauge("fanout.severity") == 2 && gauge("fanout.problem.errors") == 0);
-        assertThat(run("status").exits(1).out()).startsWith("CRITICAL: ");
+        until(() -> gauge("fanout.severity") == 2);
+        assertThat(run("status").exits(2).out()).startsWith("CRITICAL: ");
     }
 
     private void assertListed(Severity severity, String subject, List<String> kinds) {
-        boolean error = severity == Severity.ERROR;
         List<Problem> found = fanout.inspect().problems(fanout.status());
         List<JsonNode> printed =
                 List.of(run("status --json").json(), run("doctor --json").json());
@@ -180,9 +184,10 @@ class SeveritySurfacesTest {
                         .filteredOn(
                                 problem -> problem.path("diagnosis").asString().equals(kind))
                         .map(problem -> problem.path("severity").asString())
-                        .containsExactly(error ? "critical" : "warning");
+                        .containsExactly(
+                                List.of("advice", "warning", "critical").get(severity.ordinal()));
             }
-            String style = error ? "bad" : "warn";
+            String style = List.of("info", "warn", "bad").get(severity.ordinal());
             String cause = "problem %s\" data-key=\"%s %s\"".formatted(style, kind, subject);
             String consequence = "<li data-key=\"%s %s\"><span class=\"badge %s\"".formatted(kind, subject, style);
             assertThat(page).containsAnyOf(cause, consequence);
@@ -190,16 +195,20 @@ class SeveritySurfacesTest {
     }
 
     private void assertWorst(Severity severity, String alert) throws Exception {
-        int level = severity == Severity.ERROR ? 2 : 1;
+        int level = severity.ordinal();
         Status status = fanout.status();
         assertThat(fanout.inspect().worstSeverity(status)).contains(severity);
-        run("status --strict").exits(level);
+        assertThat(status.isHealthy()).isEqualTo(severity != Severity.ERROR);
+        run("status").exits(level);
+        run("status --strict").exits(Math.max(1, level));
         // New meters, so that the scrape cannot show an earlier status.
         PrometheusMeterRegistry fresh = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
         try (FanoutMetrics current = new FanoutMetrics(Duration.ofHours(1), Tags.empty())) {
             current.bind(fanout, fresh);
             until(() -> fresh.get("fanout.severity").gauge().value() == level);
-            AlertRules.assertFires(fresh.scrape(), alert, level == 2 ? "critical" : "warning", directory);
+            if (level > 0) {
+                AlertRules.assertFires(fresh.scrape(), alert, level == 2 ? "critical" : "warning", directory);
+            }
         }
     }
 

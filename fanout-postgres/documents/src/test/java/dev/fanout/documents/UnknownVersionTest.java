@@ -87,7 +87,7 @@ class UnknownVersionTest {
         Node.eventually(() ->
                 assertThat(problems(node)).extracting(Status.Problem::kind).containsExactly("document_version"));
         Status.Problem warning = problems(node).get(0);
-        assertThat(warning.severity()).isEqualTo(Status.Severity.WARNING);
+        assertThat(warning.severity()).isEqualTo(Status.Severity.ADVICE);
         node.settled();
         database.execute("update maker set name = '" + name + "'");
         Node.eventually(() -> assertThat(Node.stored(database)).isEqualTo(Shop.expected(database)));

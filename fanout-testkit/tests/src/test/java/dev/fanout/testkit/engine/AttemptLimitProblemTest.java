@@ -9,6 +9,7 @@ import dev.fanout.Outcome;
 import dev.fanout.Status;
 import dev.fanout.Status.Problem;
 import dev.fanout.Status.Severity;
+import dev.fanout.internal.bridge.EngineAccess;
 import dev.fanout.internal.store.EventAttempts;
 import dev.fanout.internal.store.Parked;
 import dev.fanout.internal.store.Storage;
@@ -166,7 +167,7 @@ class AttemptLimitProblemTest extends VirtualScene {
 
     private static List<Problem> problems(Storage<MemoryTransaction> store) {
         Fanout<MemoryTransaction> tool = Fanout.builder(store.asStore()).build();
-        Status status = tool.status();
+        Status status = EngineAccess.lag(tool);
         return tool.inspect().problems(status);
     }
 }

@@ -92,7 +92,7 @@ class ForeignVersionTest extends ThreadedScene {
         fanout.start();
         assertThat(reported(fanout)).containsExactly("cache");
         assertThat(fanout.inspect().worstSeverity(fanout.status())).contains(Status.Severity.ERROR);
-        assertThat(fanout.status().isHealthy()).as("an upgrade fails no probe").isTrue();
+        assertThat(fanout.status().isHealthy()).isFalse();
 
         if (blueGreen) {
             fanout.rebuilds().start("cache", Rebuilds.Option.BESIDE);

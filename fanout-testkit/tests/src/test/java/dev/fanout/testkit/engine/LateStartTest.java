@@ -52,7 +52,7 @@ class LateStartTest extends VirtualScene {
         assertThat(fanout.status().problems())
                 .extracting(Problem::kind, Problem::subject)
                 .containsExactlyInAnyOrder(tuple("late_start", "late"), tuple("late_start", "below"));
-        assertThat(fanout.status().isHealthy()).isTrue();
+        assertThat(fanout.status().isHealthy()).isFalse();
 
         fanout.rebuilds().start("late");
         fanout.children().detach("below");

@@ -275,9 +275,9 @@ class HibernateTenantsTest {
                                     .extracting(problem ->
                                             problem.severity() + " " + problem.kind() + " " + problem.subject())
                                     .containsExactlyInAnyOrder(
-                                            "WARNING hibernate_tenant own",
-                                            "WARNING hibernate_tenant mail",
-                                            "WARNING hibernate_tenant plain"));
+                                            "ADVICE hibernate_tenant own",
+                                            "ADVICE hibernate_tenant mail",
+                                            "ADVICE hibernate_tenant plain"));
                 });
     }
 
