@@ -64,7 +64,7 @@ public record Status(
      * @param lag the committed events that are not yet published. The count is exact up to 1,000, and an upper bound
      *     above that
      * @param silence the time since a relay last polled, with or without finding events; empty if no node runs the
-     *     relay
+     *     relay, or a new owner has not reported a poll yet
      * @param asleep the time from the last event's append to the relay's poll, including the rest of its transaction
      * @param relay the time from that poll to the event's publication
      */

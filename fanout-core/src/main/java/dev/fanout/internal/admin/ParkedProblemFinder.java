@@ -81,7 +81,9 @@ final class ParkedProblemFinder {
         String summary = name + " has " + count(parked, "parked event");
         String remedy = "Run `fanout parked list " + name + "`. Fix the cause and requeue, or discard.";
         AttemptLimit limit = limitOf(child.attachment());
-        if (limit != null && needsOperator && waitingForRetry(child.attachment()) == null) {
+        if ((limit != null || causeQueries <= MAX_CAUSE_QUERIES)
+                && needsOperator
+                && waitingForRetry(child.attachment()) == null) {
             needsOperator = staysParked(child.attachment());
         }
         Waiting retried = waitingForRetry(child.attachment());
@@ -107,8 +109,8 @@ final class ParkedProblemFinder {
     }
 
     /**
-     * Counts the waiting entities again, and returns whether one entity was parked both before and after that. A fallback
-     * can release an entity within milliseconds, so the first count may lack it only because it had left.
+     * Counts the waiting entities again, and returns whether one entity was parked both before and after that. A retry or
+     * a fallback can release an entity within milliseconds, so the first count may lack it only because it had left.
      */
     private boolean staysParked(Attachment attachment) {
         List<ParkedEntity> oldest = store.parked().list(attachment, 1);

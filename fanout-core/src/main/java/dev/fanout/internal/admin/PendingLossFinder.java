@@ -50,7 +50,12 @@ final class PendingLossFinder {
         long lost = partitions.stream()
                 .filter(partition -> partition.pending() > 0)
                 .filter(partition -> child.paused() || partition.lag().state() != Status.State.OK)
-                .mapToLong(partition -> removedFrom(child, partition.partition(), partition.position()))
+                .filter(partition -> removedFrom(child, partition.partition(), partition.position()) > 0)
+                // The child may have read those records since the status, so its cursor is read after the log.
+                .mapToLong(partition -> removedFrom(
+                        child,
+                        partition.partition(),
+                        store.cursors().cursor(child, partition.partition()).position()))
                 .sum();
         return lost == 0
                 ? Optional.empty()
@@ -70,6 +75,8 @@ final class PendingLossFinder {
         String name = queue.queue();
         return layout.attachment(name)
                 .filter(child -> queue.lost() == 0 && queue.behind().compareTo(late) > 0 && hasOvertakenInstance(child))
+                // An instance may have caught up before the log was read. This reads the instances after it.
+                .filter(this::hasOvertakenInstance)
                 .map(child -> ProblemKind.QUEUE_LOST_RECORDS.problem(
                         !heldLogs.dropsBehind(child),
                         name,

@@ -96,6 +96,17 @@ final class RebuildProblemFinder {
                         "Run `fanout rebuild --cancel " + name + "`, and start the rebuild again."));
     }
 
+    /**
+     * Reads the mark again, because the status may show that of a rebuild that has ended since. The next rebuild sets the mark
+     * too, so it counts only if the latest one is the same before and after the read.
+     */
+    private boolean isStillIncomplete(String child, Rebuild latest) {
+        return latest.state().isOver()
+                && store.attachments().all().stream()
+                        .anyMatch(stored -> stored.attachment().child().equals(child) && stored.needsRebuild())
+                && store.history().latest(child).flatMap(Rebuild::ended).equals(latest.ended());
+    }
+
     Optional<Problem> incomplete(ChildStatus child) {
         if (child.partitions().stream().noneMatch(Status.Child::needsRebuild)
                 || child.attachment().isCopy()) {
@@ -108,6 +119,10 @@ final class RebuildProblemFinder {
                     name + " is being rebuilt",
                     firstLine(child.rebuild().get().toString()),
                     "Its store is incomplete until the rebuild ends: see `fanout rebuild --follow " + name + "`."));
+        }
+        Optional<Rebuild> latest = store.history().latest(name);
+        if (latest.filter(rebuild -> !isStillIncomplete(name, rebuild)).isPresent()) {
+            return Optional.empty();
         }
         long lost = child.sum(Status.Child::lost);
         String cause = lost > 0
@@ -126,9 +141,7 @@ final class RebuildProblemFinder {
                                 .drill()
                                 .flatMap(Status.Drill::difference)
                                 .isPresent());
-        if (store.history()
-                .latest(name)
-                .filter(last -> last.form() == Rebuild.Form.IN_PLACE && last.state() == Rebuild.State.CANCELLED)
+        if (latest.filter(last -> last.form() == Rebuild.Form.IN_PLACE && last.state() == Rebuild.State.CANCELLED)
                 .isPresent()) {
             isExpected = false;
             cause += ". Its last rebuild was cancelled: " + RebuildProblems.AFTER_CANCEL;

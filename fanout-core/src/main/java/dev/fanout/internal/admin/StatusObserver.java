@@ -84,9 +84,10 @@ final class StatusObserver {
         return status;
     }
 
-    /** A lane without a relay may be between two owners. */
+    /** A lane without a relay may be between two owners, and a silent one may have a new owner that has not reported yet. */
     private static boolean awaitsLag(Status status) {
-        return status.lanes().stream().anyMatch(lane -> lane.silence().isEmpty())
+        return status.lanes().stream()
+                        .anyMatch(lane -> lane.silence().isEmpty() || lane.lag().state() == State.STUCK)
                 || Stream.concat(
                                 status.lanes().stream().map(Status.Lane::lag),
                                 status.allChildren().stream().map(Status.Child::lag))

@@ -73,13 +73,16 @@ public final class LagMonitor implements Worker {
     private final SlowHandlerReporter slowHandlerReporter;
     private final Duration leaseLength;
     private final Map<String, LagTrendClassifier> trends = new HashMap<>();
-    private final Map<Integer, Long> lastRelayPolls = new HashMap<>();
+    private final Map<Integer, Relay> relays = new HashMap<>();
     private final Map<String, State> reported = new HashMap<>();
     private final Map<String, Stall> stalls = new HashMap<>();
 
     private volatile Consumer<Status> onPoll = status -> {};
     private volatile long pollAt;
     private volatile long storeAt;
+
+    /** A lane at its last reading: its lease's token, whether a poll was reported, and since when its relay counts as silent. */
+    private record Relay(long token, boolean polled, long silentSince) {}
 
     /** The position of a cursor with pending events, and when it was first seen there. */
     private record Stall(long position, long since) {}
@@ -145,7 +148,7 @@ public final class LagMonitor implements Worker {
     /** Discards earlier readings, so that the time for which the node was stopped does not count as a stall. */
     public synchronized void reset() {
         trends.clear();
-        lastRelayPolls.clear();
+        relays.clear();
         stalls.clear();
         hosts.reset();
         pollAt = platform.nanoTime();
@@ -288,10 +291,20 @@ public final class LagMonitor implements Worker {
                 lane.relay());
     }
 
-    /** If no node reports a relay, measures the silence from the last report, or else from the first reading. */
+    /**
+     * If no poll is reported, as between two owners, measures the silence from the first reading of that gap. A reported poll
+     * never moves the start back, because a node of release 0.12 that takes a lane again first reports its earlier ownership.
+     */
     private boolean isAlive(Lane lane, long now) {
-        lane.silence().ifPresent(silence -> lastRelayPolls.put(lane.lane(), now - silence.toNanos()));
-        return now - lastRelayPolls.computeIfAbsent(lane.lane(), first -> now) < relayTimeout;
+        Relay before = relays.get(lane.lane());
+        boolean polled = lane.silence().isPresent();
+        long since = now - lane.silence().orElse(Duration.ZERO).toNanos();
+        if (before != null
+                && (polled ? before.silentSince() - since > 0 : !before.polled() && before.token() == lane.token())) {
+            since = before.silentSince();
+        }
+        relays.put(lane.lane(), new Relay(lane.token(), polled, since));
+        return now - since < relayTimeout;
     }
 
     private Status.Child classify(

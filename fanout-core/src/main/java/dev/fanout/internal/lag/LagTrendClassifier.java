@@ -63,6 +63,14 @@ final class LagTrendClassifier {
         if (!late || first == null || shrinking || (progressing && upstreamDraining)) {
             fellAt = now;
         }
+        // After a gap in the readings, an earlier backlog may have drained. Only this one's age shows for how long it
+        // is late.
+        Sample last = samples.peekLast();
+        if (last != null
+                && now - last.at() > limits.stuck().toNanos()
+                && age.minus(limits.late()).compareTo(Duration.ofNanos(now - fellAt)) < 0) {
+            fellAt = now - Math.max(0, age.minus(limits.late()).toNanos());
+        }
         addSample(now, level);
         state = !late ? State.OK : now - fellAt < limits.stuck().toNanos() ? State.BURST : State.STUCK;
         return state;

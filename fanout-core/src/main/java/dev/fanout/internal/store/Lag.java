@@ -18,11 +18,19 @@ public interface Lag {
      * @param lane the lane
      * @param waiting the number of unpublished rows: exact up to 1,000, and an upper bound above that
      * @param age the age of the oldest unpublished row; zero if there is none
-     * @param silence the time since a relay last polled the lane, as reported by its node; empty if no node reports it
+     * @param token the token of the lane's lease, which rises with each owner; 0 before the first
+     * @param silence the time since a relay last polled the lane; empty if its owner has reported no poll yet, or it has none
      * @param asleep how long the lane's last appended event waited for a relay to poll; zero if unknown
      * @param relay the time from that poll until the event was published; zero if unknown
      */
-    record Lane(int lane, long waiting, Duration age, Optional<Duration> silence, Duration asleep, Duration relay) {}
+    record Lane(
+            int lane,
+            long waiting,
+            Duration age,
+            long token,
+            Optional<Duration> silence,
+            Duration asleep,
+            Duration relay) {}
 
     /**
      * The lag of a child in one partition.

@@ -45,6 +45,17 @@ class LagTrendClassifierTest {
     }
 
     @Test
+    void a_reading_long_after_the_last_is_stuck_only_if_its_own_backlog_is_that_old() {
+        assertThat(changes(10, at -> 0, at -> 0)).containsExactly(State.OK);
+        second += 3600;
+        assertThat(changes(10, at -> 100, at -> 31)).containsExactly(State.BURST);
+        second += 3600;
+        assertThat(changes(10, at -> 200, at -> 31)).containsExactly(State.BURST);
+        second += 3600;
+        assertThat(changes(10, at -> 200, at -> 3631)).containsExactly(State.STUCK);
+    }
+
+    @Test
     void many_events_that_are_not_late_are_no_matter() {
         assertThat(changes(3600, at -> 1_000_000 + at, at -> 20)).containsExactly(State.OK);
     }

@@ -190,7 +190,7 @@ final class LeaseTable {
         return held != null && held.token() == lease.token() && held.node().equals(OptionalLong.of(lease.node()));
     }
 
-    private long token(String resource) {
+    long token(String resource) {
         Held held = leases.get(resource);
         return held == null ? 0 : held.token();
     }

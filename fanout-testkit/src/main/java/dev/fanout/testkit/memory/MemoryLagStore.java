@@ -120,6 +120,7 @@ final class MemoryLagStore implements Lag {
                         .min(Comparator.naturalOrder())
                         .map(written -> since(written, now))
                         .orElse(Duration.ZERO),
+                database.leases.token("lane/" + lane),
                 database.progress.polled(lane).map(polledAt -> since(polledAt, now)),
                 lastAppended(lane)
                         .map(logRow -> since(logRow.event().occurredAt(), logRow.committedAt()))

@@ -125,6 +125,7 @@ public final class PostgresLagStore implements Lag {
                 row.getInt("no"),
                 row.getLong("due"),
                 orZero(row, "age"),
+                row.getLong("step"),
                 duration(row, "silence"),
                 orZero(row, "asleep"),
                 orZero(row, "took"));

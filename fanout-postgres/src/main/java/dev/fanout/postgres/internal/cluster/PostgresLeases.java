@@ -25,6 +25,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Collectors;
 
 /**
  * Stores nodes and leases. Leases are rows and not session locks, because a holder cannot detect the loss of a session
@@ -55,6 +56,7 @@ public final class PostgresLeases implements Leases, AutoCloseable {
     private final Map<Integer, Long> idleAt = new ConcurrentHashMap<>();
 
     private volatile boolean joined;
+    private volatile long lastJoined;
 
     public PostgresLeases(StoreContext storeContext) {
         this.storeContext = storeContext;
@@ -66,6 +68,7 @@ public final class PostgresLeases implements Leases, AutoCloseable {
     @Override
     public long join(String name, Duration leaseLength, Set<String> children) {
         joined = true;
+        storeContext.relayPollTimes().retain(lane -> false);
         connectionRunner.requireNoCopy(false);
         return connectionRunner.autocommit("joining as a node", connection -> {
             try (PreparedStatement statement = connection.prepareStatement(statements.get("cluster/join-node"))) {
@@ -77,7 +80,8 @@ public final class PostgresLeases implements Leases, AutoCloseable {
                 try (ResultSet row = statement.executeQuery()) {
                     row.next();
                     LocalNodes.add(row.getObject(2, OffsetDateTime.class).toInstant());
-                    return row.getLong(1);
+                    lastJoined = row.getLong(1);
+                    return lastJoined;
                 }
             }
         });
@@ -117,6 +121,11 @@ public final class PostgresLeases implements Leases, AutoCloseable {
             survey = survey(new int[0]);
         }
         storeContext.rememberStreams(survey.layout());
+        Set<String> owned = survey.leases().stream()
+                .filter(held -> held.node().equals(OptionalLong.of(lastJoined)))
+                .map(Held::resource)
+                .collect(Collectors.toSet());
+        storeContext.relayPollTimes().retain(lane -> owned.contains("lane/" + lane));
         return survey;
     }
 

@@ -4,6 +4,8 @@ package dev.fanout.postgres.internal.jdbc;
 import dev.fanout.internal.store.Limits;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReferenceArray;
+import java.util.function.IntPredicate;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /** Records the time of the last successful poll of each lane by this store's relays. Thread-safe. */
@@ -15,7 +17,12 @@ public final class RelayPollTimes {
         lastPolls.set(lane, System.nanoTime());
     }
 
-    /** Returns the microseconds since each lane's last poll, or null for a lane that was never polled. */
+    /** Forgets the polls of all lanes that the node does not own. After a takeover, they would count as its relay's silence. */
+    public void retain(IntPredicate owned) {
+        IntStream.range(0, Limits.LANES).filter(owned.negate()).forEach(lane -> lastPolls.set(lane, null));
+    }
+
+    /** Returns the microseconds since each lane's last poll, or null for a lane without one. */
     public @Nullable Long[] ages() {
         long now = System.nanoTime();
         @Nullable Long[] ages = new @Nullable Long[Limits.LANES];

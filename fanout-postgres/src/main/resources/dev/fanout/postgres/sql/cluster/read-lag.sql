@@ -1,19 +1,21 @@
 -- Reads the lag of each lane and of each attached child's partitions. It uses one snapshot, so an event in transit is counted in
 -- exactly one place.
 -- Parameters: none
--- Returns for a lane: a null child, its number, waiting, age, silence, asleep and relay of the view backlog, and the latest time before which
---   history was pruned, which all lanes share; for a child's partition: the
+-- Returns for a lane: a null child, its number, waiting, age, asleep and relay of the view backlog, its owner's silence, its lease's
+--   token as step, and the latest time before which history was pruned, which all lanes share; for a child's partition: the
 --   columns of the view progress, the last failure and whether it still holds up delivery, the last drill's result, and the nodes that can
 --   run the child. Times in microseconds.
 -- Reads: the views backlog and progress, which say by what index; failure and cursor by primary key; rebuild by rebuild_child_key; pruned and compacted, a row for each stream;
---   attachment by primary key; node, incarnation (small) · Locks: nothing
+--   attachment and lease by primary key; node, incarnation (small) · Locks: nothing
 -- MUST follow plan-by-index.sql: with many children it looks expensive, and would be compiled for seconds each time.
 select null::text as child, null::text as stream, b.lane as no, b.waiting as due,
        (extract(epoch from b.age) * 1000000)::bigint as age,
-       (extract(epoch from b.silence) * 1000000)::bigint as silence,
+       -- only the owner counts: an earlier one may have crashed and still be registered
+       (select (extract(epoch from greatest(pg_catalog.clock_timestamp() - k.looked_at[b.lane + 1], '0')) * 1000000)::bigint
+          from ${schema}.node k where k.id = l.node and k.looked_at[b.lane + 1] is not null) as silence,
        (extract(epoch from b.asleep) * 1000000)::bigint as asleep,
        (extract(epoch from b.relay) * 1000000)::bigint as took,
-       0 as head, 0 as step, 0 as position, 0 as applied, 0 as gated, 0 as skipped, 0 as filtered, 0 as parked, 0 as discarded, 0 as lost,
+       0 as head, coalesce(l.token, 0) as step, 0 as position, 0 as applied, 0 as gated, 0 as skipped, 0 as filtered, 0 as parked, 0 as discarded, 0 as lost,
        false as needs_rebuild, null::bigint as failed_at, null::text as cause, false as failing,
        null::bigint as drilled_at, null::text as difference,
        (select (extract(epoch from max(u.before)) * 1000000)::bigint
@@ -24,6 +26,7 @@ select null::text as child, null::text as stream, b.lane as no, b.waiting as due
        0 as parked_of_history, 0 as unfilled, 0 as examined,
        false as paused, 0 as nodes, 0 as heartbeats, null::bigint as lease_length
   from ${schema}.backlog b
+  left join ${schema}.lease l on l.resource = 'lane/' || b.lane
 union all
 select p.child, p.stream_name, p.partition, p.due - p.position + p.unresolved,
        (extract(epoch from p.age) * 1000000)::bigint, null, null, (extract(epoch from p.apply) * 1000000)::bigint,

@@ -168,7 +168,7 @@ class BacklogLagTest {
     }
 
     private static Lane lane(int lane, long waiting) {
-        return new Lane(lane, waiting, age(waiting), Optional.of(Duration.ZERO), Duration.ZERO, Duration.ZERO);
+        return new Lane(lane, waiting, age(waiting), 1, Optional.of(Duration.ZERO), Duration.ZERO, Duration.ZERO);
     }
 
     private static Place child(String name, String stream, long head, long position) {

@@ -96,6 +96,19 @@ abstract class UnreadRecordsScenarios<T> {
     }
 
     @Test
+    void records_that_were_read_and_removed_since_the_status_are_no_loss() throws Exception {
+        Fanout<T> node = start(withMail(child -> child), "mail");
+        append(node, TWENTY);
+        passEightDays(node);
+        Status behind = node.status();
+
+        node.children().resume("mail");
+        eventually(() -> assertThat(first("orders", 0)).isEqualTo(19));
+
+        assertThat(node.inspect().problems(behind)).map(Problem::kind).doesNotContain("lost_records");
+    }
+
+    @Test
     void a_child_with_drop_behind_loses_the_expired_events_and_counts_them() throws Exception {
         Fanout<T> node = start(withMail(ChildSpec::dropBehind), "mail");
         append(node, TWENTY);
@@ -106,6 +119,10 @@ abstract class UnreadRecordsScenarios<T> {
 
         eventually(() -> assertThat(lost(node)).isEqualTo(19));
         eventually(() -> assertThat(mail.ids).containsExactly("order-19"));
+        eventually(() -> assertThat(node.inspect().problems(node.status()))
+                .map(problem -> problem.severity() + " " + problem.kind())
+                .containsExactly("WARNING lost_records"));
+        assertThat(node.status().isHealthy()).isTrue();
     }
 
     @Test
