@@ -205,7 +205,7 @@ final class RebuildCommand implements Action {
             return Optional.empty();
         }
         try {
-            return session.fanout().inspect().problems(session.fanout().status()).stream()
+            return session.fanout().inspect().problems(EngineAccess.lag(session.fanout())).stream()
                     .filter(problem -> Set.of("switch_blocked", "rebuild_failing", "rebuild_stalled")
                             .contains(problem.kind()))
                     .filter(problem ->
