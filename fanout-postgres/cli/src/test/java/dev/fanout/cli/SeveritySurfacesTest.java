@@ -185,9 +185,9 @@ class SeveritySurfacesTest {
                                 problem -> problem.path("diagnosis").asString().equals(kind))
                         .map(problem -> problem.path("severity").asString())
                         .containsExactly(
-                                List.of("advice", "warning", "critical").get(severity.ordinal()));
+                                List.of("advice", "warning", "critical").get(level(severity)));
             }
-            String style = List.of("info", "warn", "bad").get(severity.ordinal());
+            String style = List.of("info", "warn", "bad").get(level(severity));
             String cause = "problem %s\" data-key=\"%s %s\"".formatted(style, kind, subject);
             String consequence = "<li data-key=\"%s %s\"><span class=\"badge %s\"".formatted(kind, subject, style);
             assertThat(page).containsAnyOf(cause, consequence);
@@ -195,7 +195,7 @@ class SeveritySurfacesTest {
     }
 
     private void assertWorst(Severity severity, String alert) throws Exception {
-        int level = severity.ordinal();
+        int level = level(severity);
         Status status = fanout.status();
         assertThat(fanout.inspect().worstSeverity(status)).contains(severity);
         assertThat(status.isHealthy()).isEqualTo(severity != Severity.ERROR);
@@ -210,6 +210,10 @@ class SeveritySurfacesTest {
                 AlertRules.assertFires(fresh.scrape(), alert, level == 2 ? "critical" : "warning", directory);
             }
         }
+    }
+
+    private static int level(Severity severity) {
+        return List.of(Severity.ADVICE, Severity.WARNING, Severity.ERROR).indexOf(severity);
     }
 
     private List<String> kinds() {
