@@ -259,6 +259,7 @@ create table fanout.parked_entity (
     PRIMARY KEY (attachment, entity_no)
 );
 CREATE INDEX parked_entity_wish ON fanout.parked_entity USING btree (attachment, partition, asked_at, entity_no) WHERE wish IS NOT NULL;
+CREATE TRIGGER store_code_key BEFORE INSERT OR UPDATE OF cause ON fanout.parked_entity FOR EACH ROW EXECUTE FUNCTION fanout.store_code_key();
 
 -- table parked_event (V1)
 -- The events that are set aside, in version order per entity. committed_at is the log's, which may have removed its row since.
