@@ -218,6 +218,32 @@ public interface Children<T> {
     boolean requeue(String child, EntityRef entity);
 
     /**
+     * Requests that an entity's failing event be retried without waiting. If the entity is parked, this {@linkplain
+     * #requeue(String, EntityRef) requeues} it. It also ends the entity's backoff and any pause of its partition, as when an event
+     * holds the partition or the handler has reported an outage. The request is asynchronous, and has no effect if nothing waits.
+     *
+     * <p>A failure of the call counts towards {@link ChildSpec#maxAttempts(int)}. For a queue's items, use {@link Queue#retryNow(String)}.
+     *
+     * @param child the child's name
+     * @param entity the entity
+     * @throws UnknownChildException if the child does not exist or is detached
+     * @since 0.13.0
+     */
+    void retryNow(String child, EntityRef entity);
+
+    /**
+     * Reads when the next retry of a parked entity, or the next call of its fallback, is due.
+     *
+     * @param child the child's name
+     * @param entity the entity
+     * @return a time by the {@linkplain Inspector#databaseTime() database's clock}, which may have passed. Empty if the entity is not
+     *     parked, or no retry is scheduled, as when fanout has given up
+     * @throws UnknownChildException if the child does not exist or is detached
+     * @since 0.13.0
+     */
+    Optional<Instant> nextRetry(String child, EntityRef entity);
+
+    /**
      * Requests that an entity's parked events be discarded and counted. Its later events are delivered normally.
      *
      * @param child the child's name

@@ -436,6 +436,15 @@ public interface Queue {
     }
 
     /**
+     * Requeues these dead items, as {@link #requeue(String, String)} does. An item that is no longer dead is left as it is.
+     *
+     * @param items results of {@link #dead(String, String, int)} or {@link #allDead} on this queue, of any instances
+     * @return the number of requeued items
+     * @since 0.13.0
+     */
+    long requeue(List<Dead> items);
+
+    /**
      * Deletes exactly these dead items, and counts them in {@link Instance#discarded()}. An item that was requeued after
      * it was listed is kept, even if it has died again.
      *

@@ -11,13 +11,16 @@ import dev.fanout.UnknownChildException;
 import dev.fanout.Verified;
 import dev.fanout.internal.audit.AuditDefinition;
 import dev.fanout.internal.bridge.ParkedOperations;
+import dev.fanout.internal.bridge.ParkedOutlook;
 import dev.fanout.internal.engine.Engine;
 import dev.fanout.internal.engine.EngineBuilder;
 import dev.fanout.internal.rebuild.CompactedStreams;
 import dev.fanout.internal.runtime.ArgumentChecks;
 import dev.fanout.internal.store.Attachments;
 import dev.fanout.internal.store.Attachments.Stored;
+import dev.fanout.internal.store.Causes;
 import dev.fanout.internal.store.DeclarationChanges;
+import dev.fanout.internal.store.EventDiscards;
 import dev.fanout.internal.store.Inclusions;
 import dev.fanout.internal.store.Layout;
 import dev.fanout.internal.store.Layout.Attachment;
@@ -38,7 +41,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.UnaryOperator;
-import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -50,7 +53,6 @@ import org.jspecify.annotations.Nullable;
 public final class DefaultChildren<T> implements Children<T>, ParkedOperations {
 
     private static final int DEFAULT_LIST_LIMIT = 1_000;
-    private static final Pattern CAUSE_KEY = Pattern.compile("[0-9a-f]{1,64}");
 
     private final Engine<T> engine;
     private final UnaryOperator<ChildSpec<T>> beforeAttach;
@@ -191,7 +193,7 @@ public final class DefaultChildren<T> implements Children<T>, ParkedOperations {
     public ParkedPage parkedPage(String child, @Nullable String cause, String from, int limit) {
         Objects.requireNonNull(from, "from");
         checkLimit(limit, "parked entities");
-        Optional<String> key = Optional.ofNullable(cause).map(DefaultChildren::causeKey);
+        Optional<String> key = Optional.ofNullable(cause).map(Causes::checkKey);
         return ParkedPages.read(engine.store().parked(), attached(child), key, from, limit);
     }
 
@@ -207,12 +209,41 @@ public final class DefaultChildren<T> implements Children<T>, ParkedOperations {
         }
     }
 
-    private static String causeKey(String cause) {
-        if (!CAUSE_KEY.matcher(Objects.requireNonNull(cause, "cause")).matches()) {
-            throw new IllegalArgumentException(
-                    "malformed cause key; use the key of a group, not the text of its cause");
+    @Override
+    public Map<EntityRef, ParkedOutlook> outlooks(String child, @Nullable String instance, List<EntityRef> entities) {
+        if (entities.isEmpty()) {
+            return Map.of();
         }
-        return cause;
+        Attachment attachment = attached(child);
+        Map<EntityRef, Parked.RetryState> states = engine.store().parked().retryStates(attachment, instance, entities);
+        ParkedOutlooks rules = ParkedOutlooks.read(engine.store(), attachment, instance != null);
+        return states.entrySet().stream().collect(Collectors.toMap(Map.Entry::getKey, one -> rules.of(one.getValue())));
+    }
+
+    private Optional<ParkedOutlook> outlook(String child, EntityRef entity) {
+        return Optional.ofNullable(outlooks(child, null, List.of(entity)).get(entity));
+    }
+
+    @Override
+    public Optional<Instant> nextRetry(String child, EntityRef entity) {
+        return outlook(child, Objects.requireNonNull(entity, "entity")).flatMap(ParkedOutlook::nextRetryAt);
+    }
+
+    @Override
+    public String requeueWarning(String child, @Nullable EntityRef entity) {
+        return entity == null
+                ? ParkedOutlooks.read(engine.store(), attached(child), false).warning()
+                : outlook(child, entity).map(ParkedOutlook::warning).orElse("");
+    }
+
+    @Override
+    public void retryNow(String child, EntityRef entity) {
+        Objects.requireNonNull(entity, "entity");
+        Attachment attachment = attached(child);
+        Layout layout = engine.store().leases().survey().layout();
+        int partition = layout.stream(attachment.stream()).orElseThrow().partition(entity, layout.reading(attachment));
+        engine.store().eventDiscards().request(attachment, partition, entity, EventDiscards.RETRY);
+        requeue(child, entity);
     }
 
     @Override
@@ -247,12 +278,12 @@ public final class DefaultChildren<T> implements Children<T>, ParkedOperations {
 
     @Override
     public long requeueByCause(String child, String cause) {
-        return requestByCause(child, causeKey(cause), Action.REQUEUE);
+        return requestByCause(child, Causes.checkKey(cause), Action.REQUEUE);
     }
 
     @Override
     public long discardByCause(String child, String cause) {
-        return requestByCause(child, causeKey(cause), Action.DISCARD);
+        return requestByCause(child, Causes.checkKey(cause), Action.DISCARD);
     }
 
     @Override
@@ -279,7 +310,7 @@ public final class DefaultChildren<T> implements Children<T>, ParkedOperations {
     @Override
     public long requeueUntil(String child, @Nullable String cause, Instant until) {
         Objects.requireNonNull(until, "until");
-        String key = cause == null ? null : causeKey(cause);
+        String key = cause == null ? null : Causes.checkKey(cause);
         Attachment attachment = attached(child);
         List<Parked.Selected> selected = selections().select(attachment, key, null, until, Parked.UNBOUNDED);
         long entities = selections().requestSelected(attachment, selected, Action.REQUEUE);
@@ -301,7 +332,7 @@ public final class DefaultChildren<T> implements Children<T>, ParkedOperations {
     }
 
     private ParkedReviews reviews(String child, @Nullable String cause, @Nullable EntityRef entity) {
-        return new ParkedReviews(selections(), attached(child), cause == null ? null : causeKey(cause), entity);
+        return new ParkedReviews(selections(), attached(child), cause == null ? null : Causes.checkKey(cause), entity);
     }
 
     private Parked selections() {

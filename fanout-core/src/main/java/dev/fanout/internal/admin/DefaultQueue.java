@@ -12,6 +12,7 @@ import dev.fanout.ParkedEntity;
 import dev.fanout.Queue;
 import dev.fanout.StoreUnavailableException;
 import dev.fanout.UnknownChildException;
+import dev.fanout.internal.bridge.DeadItemOperations;
 import dev.fanout.internal.consumer.DeclaredTenants;
 import dev.fanout.internal.consumer.ItemClaimer;
 import dev.fanout.internal.consumer.ItemUpcaster;
@@ -22,6 +23,8 @@ import dev.fanout.internal.runtime.ArgumentChecks;
 import dev.fanout.internal.runtime.SanitizingLogger;
 import dev.fanout.internal.store.Attachments;
 import dev.fanout.internal.store.BoundedUnparking;
+import dev.fanout.internal.store.Claims.DeadItem;
+import dev.fanout.internal.store.Claims.DeadSelection;
 import dev.fanout.internal.store.Claims.InstanceQueue;
 import dev.fanout.internal.store.InstanceControls;
 import dev.fanout.internal.store.InstanceControls.Selection;
@@ -41,7 +44,7 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /** Implements {@link Queue} on an engine's store. */
-public final class DefaultQueue implements Queue {
+public final class DefaultQueue implements Queue, DeadItemOperations {
 
     private static final SanitizingLogger LOG = SanitizingLogger.of(DefaultQueue.class);
     private static final int MAX_CLAIM = 10_000;
@@ -310,7 +313,52 @@ public final class DefaultQueue implements Queue {
 
     @Override
     public long discard(List<Dead> items) {
-        return itemClaimer().deadItems().discard(ArgumentChecks.requireNonNullElements("items", items));
+        return itemClaimer().deadItems().discard(own(items));
+    }
+
+    @Override
+    public long requeue(List<Dead> items) {
+        return itemClaimer().deadItems().requeue(own(items));
+    }
+
+    private List<DeadItem> own(List<Dead> items) {
+        return itemClaimer().deadItems().own(ArgumentChecks.requireNonNullElements("items", items));
+    }
+
+    @Override
+    public Review review(DeadSelection selection) {
+        String tenant = selection.tenant();
+        if (tenant != null) {
+            named(tenant, Objects.requireNonNullElse(selection.instance(), "any"));
+        }
+        List<DeadItem> items = engine.requireOpen().claims().selectDead(name, selection, MAX_ITEMS + 1);
+        checkKnown(items);
+        return new Review(items, false).first(MAX_ITEMS);
+    }
+
+    @Override
+    public List<Dead> load(Review review) {
+        return itemClaimer().deadItems().load(review.items()).stream()
+                .map(itemUpcaster::dead)
+                .toList();
+    }
+
+    @Override
+    public long requeueReviewed(Review review) {
+        return itemClaimer().deadItems().requeue(review.items());
+    }
+
+    @Override
+    public long discardReviewed(Review review) {
+        return itemClaimer().deadItems().discard(review.items());
+    }
+
+    @Override
+    public Optional<Depth> depth(String tenant, String instance) {
+        InstanceSpec named = named(tenant, instance);
+        List<Depth> depths = engine.requireOpen().claims().depths(name, named.tenant(), Optional.of(named.id()), 1);
+        checkKnown(depths);
+        return depths.stream().findFirst();
     }
 
     @Override

@@ -5,6 +5,7 @@ import static dev.fanout.internal.store.Parked.UNBOUNDED;
 
 import dev.fanout.EntityRef;
 import dev.fanout.internal.bridge.ParkedOperations.ParkedReview;
+import dev.fanout.internal.store.Causes;
 import dev.fanout.internal.store.Layout.Attachment;
 import dev.fanout.internal.store.Parked;
 import dev.fanout.internal.store.Parked.Action;
@@ -46,7 +47,8 @@ record ParkedReviews(
                 selected.size(),
                 selected.stream().mapToLong(Selected::events).sum(),
                 latest(selected, Selected::parkedAt) + "-" + latest(selected, Selected::publishedAt) + "-"
-                        + digest(selected));
+                        + digest(selected),
+                Causes.summarize(selected.stream().map(Selected::message)));
     }
 
     OptionalLong discard(String token) {

@@ -131,6 +131,11 @@ public final class EngineAccess {
         return (ParkedOperations) children;
     }
 
+    /** Returns the internal side of {@link Fanout#queue}. */
+    public static DeadItemOperations of(Queue queue) {
+        return (DeadItemOperations) queue;
+    }
+
     /** Returns the internal side of {@link Fanout#inspect()}. */
     public static Diagnostics of(Inspector inspector) {
         return (Diagnostics) inspector;

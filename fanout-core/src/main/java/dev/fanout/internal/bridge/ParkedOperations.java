@@ -6,11 +6,14 @@ import dev.fanout.EntityRef;
 import dev.fanout.Inspector;
 import dev.fanout.ParkedEntity;
 import dev.fanout.UnknownChildException;
+import dev.fanout.internal.store.Causes;
 import dev.fanout.internal.store.ParkedCause;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** The operations on parked entities that only the command line and the console call. They fail as {@link Children} does. */
@@ -36,8 +39,28 @@ public interface ParkedOperations {
      * @param entities the number of entities
      * @param events the number of their parked events
      * @param token identifies exactly these events in any process; a short, URL-safe string
+     * @param messages the lines that {@linkplain Causes#summarize list} the entities' different messages
      */
-    record ParkedReview(long entities, long events, String token) {}
+    record ParkedReview(long entities, long events, String token, List<String> messages) {}
+
+    /**
+     * Says what follows for those of some entities that are parked.
+     *
+     * @param instance the instance of a queue whose filter function has parked them; null for the child's own
+     */
+    Map<EntityRef, ParkedOutlook> outlooks(String child, @Nullable String instance, List<EntityRef> entities);
+
+    /** As {@link #outlooks}, for entities that were just listed, and may have been released since. */
+    default Function<ParkedEntity, ParkedOutlook> outlooksOf(
+            String child, @Nullable String instance, List<ParkedEntity> listed) {
+        Map<EntityRef, ParkedOutlook> found = outlooks(
+                child, instance, listed.stream().map(ParkedEntity::entity).toList());
+        return parked ->
+                found.getOrDefault(parked.entity(), new ParkedOutlook("no longer parked", Optional.empty(), ""));
+    }
+
+    /** Returns the {@link ParkedOutlook#warning} for a requeue of one entity, or of several if it is null. */
+    String requeueWarning(String child, @Nullable EntityRef entity);
 
     /**
      * Reads a page of a child's parked entities, longest parked first. To read all, repeat the call with {@link

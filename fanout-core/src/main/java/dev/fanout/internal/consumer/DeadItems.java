@@ -6,11 +6,13 @@ import dev.fanout.Queue.Dead;
 import dev.fanout.internal.log.QueueItemEventCache;
 import dev.fanout.internal.log.WithdrawnEvents;
 import dev.fanout.internal.store.Claims;
+import dev.fanout.internal.store.Claims.DeadItem;
 import dev.fanout.internal.store.Claims.InstanceQueue;
 import dev.fanout.internal.store.Withdrawals.Reader;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -70,25 +72,28 @@ public final class DeadItems {
 
     /** Lists the dead items of an instance. */
     public List<Dead> list(String tenant, String instance, int limit) {
-        Optional<InstanceQueue> line = claims.line(queue, tenant, instance);
-        if (line.isEmpty()) {
-            return List.of();
-        }
-        List<Claims.Dead> dead = claims.dead(List.of(line.get().no()), limit);
+        return load(claims.line(queue, tenant, instance).stream()
+                .flatMap(line -> claims.dead(List.of(line.no()), limit).stream().map(dead -> new DeadItem(line, dead)))
+                .toList());
+    }
+
+    /** Adds the events to dead items. */
+    public List<Dead> load(List<DeadItem> items) {
         Map<QueueItemEventCache.EventKey, Event> events = itemEventCache
-                .of(queue, dead.stream().map(Claims.Dead::claim).toList())
+                .of(queue, items.stream().map(item -> item.dead().claim()).toList())
                 .events();
         List<Dead> all = new ArrayList<>();
-        for (Claims.Dead one : dead) {
+        for (DeadItem item : items) {
+            Claims.Dead one = item.dead();
             Event event = events.get(QueueItemEventCache.EventKey.of(one.claim()));
             if (event != null) {
-                all.add(new Dead(new ClaimedItem(queue, line.get(), one.claim(), event), one.cause(), one.diedAt()));
+                all.add(new Dead(new ClaimedItem(queue, item.line(), one.claim(), event), one.cause(), one.diedAt()));
             }
         }
         return documents.replace(
                 all,
                 one -> one.item().event(),
-                one -> Reader.instance(line.get().no()),
+                one -> Reader.instance(ClaimedItem.of(queue, one.item()).line().no()),
                 (one, deletion) ->
                         new Dead(ClaimedItem.of(queue, one.item()).with(deletion), one.cause(), one.diedAt()));
     }
@@ -102,14 +107,36 @@ public final class DeadItems {
         return back;
     }
 
+    /** Returns the items that the application has handed back, or refuses them if one is not from this queue. */
+    public List<DeadItem> own(List<Dead> items) {
+        return items.stream()
+                .map(dead -> {
+                    ClaimedItem item = ClaimedItem.of(queue, dead.item());
+                    return new DeadItem(item.line(), new Claims.Dead(item.claim(), dead.cause(), dead.diedAt()));
+                })
+                .toList();
+    }
+
+    /** Requeues those of some items that are dead, one instance after another, and returns their number. */
+    public long requeue(List<DeadItem> items) {
+        Map<InstanceQueue, List<Long>> numbers = new LinkedHashMap<>();
+        items.forEach(item -> numbers.computeIfAbsent(item.line(), line -> new ArrayList<>())
+                .add(item.dead().claim().no()));
+        long requeued = 0;
+        for (Map.Entry<InstanceQueue, List<Long>> ofInstance : numbers.entrySet()) {
+            requeued += claims.requeue(ofInstance.getKey().no(), Optional.of(ofInstance.getValue()));
+            depths.requeued(ofInstance.getKey());
+            changed.accept(ofInstance.getKey());
+        }
+        return requeued;
+    }
+
     /** Deletes dead items that are unchanged since they were listed, and returns their number. */
-    public long discard(List<Dead> items) {
-        List<ClaimedItem> own =
-                items.stream().map(dead -> ClaimedItem.of(queue, dead.item())).toList();
-        long deleted = own.isEmpty()
+    public long discard(List<DeadItem> items) {
+        long deleted = items.isEmpty()
                 ? 0
-                : claims.discard(own.stream().map(ClaimedItem::claim).toList());
-        own.stream().map(ClaimedItem::line).distinct().forEach(changed.andThen(depths::requeued));
+                : claims.discard(items.stream().map(item -> item.dead().claim()).toList());
+        items.stream().map(DeadItem::line).distinct().forEach(changed.andThen(depths::requeued));
         return deleted;
     }
 }

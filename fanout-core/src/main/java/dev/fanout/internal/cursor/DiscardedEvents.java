@@ -25,7 +25,7 @@ import java.util.function.Predicate;
  * {@link Window} as discarded, from the log, the history or the parked events, and so get no call.
  *
  * <p>A request is accepted only while the window holds nothing of its entity. No call can then apply the event, and none has.
- * Only {@link #request} may be called from other threads.
+ * A request for {@link EventDiscards#RETRY} only ends the entity's wait. Only {@link #request} may be called from other threads.
  */
 final class DiscardedEvents {
 
@@ -99,6 +99,11 @@ final class DiscardedEvents {
     }
 
     private boolean accepts(Discard discard, Runnable onRequeue) {
+        if (discard.version() == EventDiscards.RETRY) {
+            store.remove(attachment, discard);
+            retries.retryNow(discard.entityNo());
+            return false;
+        }
         Gate gate = cursor.gate(discard.entityNo());
         boolean isApplied = gate.version() >= discard.version();
         if (!isApplied && window.contains(discard.entityNo())) {

@@ -189,6 +189,12 @@ final class PendingRetries {
         }
     }
 
+    /** Makes an entity's retry due, and ends the pause. The attempts stay counted, so another failure backs off as before. */
+    void retryNow(long entity) {
+        tracker.makeDue(entity, partition.now());
+        pause = null;
+    }
+
     /** Ends the retries of erased events, so that their tombstones do not wait. */
     void endErased() {
         Map<Long, Long> failed = new HashMap<>(tracker.failedVersions());

@@ -41,6 +41,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A node that takes over a partition may run a fixed handler. Unless the child limits its attempts, the worker
  * then retries the partition's waiting entities. Doing so at the start instead would let the old release fail them again.
+ * It also stores the new owner's schedule, from which operators learn when a retry is due.
  */
 final class RetryScheduleWorker implements Worker, RetryScheduler {
 
@@ -119,31 +120,38 @@ final class RetryScheduleWorker implements Worker, RetryScheduler {
         }
     }
 
-    /** Records that this node has begun to run a partition, and returns whether that needs a step. Thread-safe. */
-    boolean tookOver(PartitionResource<?> partition) {
-        return FailurePolicy.of(partition.spec(), settings).retriesAtTakeover() && takenOver.add(partition);
+    /** Records that this node has begun to run a partition. Thread-safe. */
+    void tookOver(PartitionResource<?> partition) {
+        takenOver.add(partition);
+        signal.run();
     }
 
-    private void retryTakenOver(Parked retries) {
+    private void handleTakeovers(Parked retries) {
         // A partition stays in the queue if the store fails.
         for (PartitionResource<?> next = takenOver.peek(); next != null; next = takenOver.peek()) {
-            int entities = retries.retryNow(
-                    next.attachment(),
-                    next.partition().partition(),
-                    !FailurePolicy.of(next.spec(), settings).schedule().isEmpty(),
-                    FailurePolicy.TRANSIENT_SCHEDULE.size(),
-                    FailurePolicy.STALE_AFTER);
-            if (FailurePolicy.of(next.spec(), settings).retriesTransient()) {
-                List<Duration> now = Collections.nCopies(FailurePolicy.TRANSIENT_SCHEDULE.size(), Duration.ZERO);
-                entities += retryForInstances(retries, next.attachment(), now, false, BATCH_SIZE);
-            }
-            if (entities > 0) {
-                LOG.info(
-                        "retrying after a takeover child={} entities={}",
-                        next.attachment().child(),
-                        entities);
+            FailurePolicy policy = FailurePolicy.of(next.spec(), settings);
+            retries.storeSchedule(next.attachment(), policy.schedule());
+            if (policy.retriesAtTakeover()) {
+                retryTakenOver(retries, next, policy);
             }
             takenOver.remove();
+        }
+    }
+
+    private void retryTakenOver(Parked retries, PartitionResource<?> partition, FailurePolicy policy) {
+        Layout.Attachment attachment = partition.attachment();
+        int entities = retries.retryNow(
+                attachment,
+                partition.partition().partition(),
+                !policy.retriesTransient(),
+                FailurePolicy.TRANSIENT_SCHEDULE.size(),
+                FailurePolicy.STALE_AFTER);
+        if (policy.retriesTransient()) {
+            List<Duration> now = Collections.nCopies(FailurePolicy.TRANSIENT_SCHEDULE.size(), Duration.ZERO);
+            entities += retryForInstances(retries, attachment, now, false, BATCH_SIZE);
+        }
+        if (entities > 0) {
+            LOG.info("retrying after a takeover child={} entities={}", attachment.child(), entities);
         }
     }
 
@@ -174,7 +182,7 @@ final class RetryScheduleWorker implements Worker, RetryScheduler {
                 ? next.orSooner(pollTransient(retries))
                 : next;
         // Last, so that a due retry counts. Otherwise frequent restarts would keep the retries from ending.
-        retryTakenOver(retries);
+        handleTakeovers(retries);
         return next;
     }
 

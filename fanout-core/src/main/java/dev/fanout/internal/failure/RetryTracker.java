@@ -110,6 +110,14 @@ public final class RetryTracker {
         }
     }
 
+    /** Ends an entity's backoff, if it is failing. */
+    public synchronized void makeDue(long entity, long now) {
+        RetryState state = failing.get(entity);
+        if (state != null && state.retryAt - now > 0) {
+            state.retryAt = now;
+        }
+    }
+
     /** Drops the entities whose failed event the cursor has passed, because it has expired. */
     public synchronized void dropBefore(long position) {
         List.copyOf(failing.entrySet()).stream()

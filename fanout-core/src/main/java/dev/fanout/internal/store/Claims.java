@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.store;
 
+import dev.fanout.EntityRef;
 import dev.fanout.Queue.Depth;
 import dev.fanout.Queue.Statistics;
 import java.time.Duration;
@@ -180,6 +181,30 @@ public interface Claims {
      * @return the items; within an instance, the earliest dead-lettered first
      */
     List<Dead> dead(Collection<Long> lines, int limit);
+
+    /**
+     * Selects dead items of a queue. A null, or the version 0, matches any. An instance needs a tenant, and an entity an instance.
+     *
+     * @param until the latest time of death, by the database clock
+     */
+    record DeadSelection(
+            @Nullable String tenant,
+            @Nullable String instance,
+            @Nullable EntityRef entity,
+            long version,
+            Instant until) {
+
+        /** Selects all dead items of a queue, a tenant or an instance. */
+        public static DeadSelection of(@Nullable String tenant, @Nullable String instance) {
+            return new DeadSelection(tenant, instance, null, 0, Parked.UNBOUNDED);
+        }
+    }
+
+    /** A dead item with its instance. */
+    record DeadItem(InstanceQueue line, Dead dead) {}
+
+    /** Lists the selected items in one statement, the earliest dead-lettered first. A cause is cut to its {@link Causes#message}. */
+    List<DeadItem> selectDead(String queue, DeadSelection selection, int limit);
 
     /**
      * Requeues dead items of an instance and resets their failure counts.

@@ -16,6 +16,12 @@ import java.util.Optional;
  */
 public interface EventDiscards {
 
+    /**
+     * The version of a request to retry an entity's failing event at once. No event has it, so the owner removes the request, also in
+     * earlier releases, which ignore it.
+     */
+    long RETRY = 0;
+
     /** A request for the owner of a partition. */
     record Discard(long entityNo, EntityRef entity, long version, int partition, boolean accepted) {}
 

@@ -222,6 +222,40 @@ public interface Parked {
     List<InstanceEntity> takeWaitingInstanceEntities(
             String queue, List<Duration> schedule, Duration staleAfter, boolean counts, int limit);
 
+    /** Stores a child's declared retry schedule, so that a process without its classes can tell when a retry is due. */
+    void storeSchedule(Attachment attachment, List<Duration> schedule);
+
+    /** Reads what {@link #storeSchedule} has stored; empty if only earlier releases have run the child. */
+    Optional<List<Duration>> schedule(Attachment attachment);
+
+    /**
+     * What the retries of a parked entity depend on.
+     *
+     * @param failures the counted failures of the event that failed last
+     * @param inFallback whether that event was handed to the fallback
+     * @param retryable whether a declared schedule applies
+     * @param automatic whether {@link #retryTransient} applies, unless the retries are used up or stale
+     * @param awaitsNode whether the event waits for a node whose filter accepts it
+     * @param retries the scheduled retries so far
+     * @param request the pending request, if there is one
+     */
+    record RetryState(
+            int failures,
+            boolean inFallback,
+            boolean retryable,
+            boolean automatic,
+            boolean awaitsNode,
+            int retries,
+            Instant lastTriedAt,
+            @Nullable Action request) {}
+
+    /**
+     * Reads the states of those of some entities that are parked, in one statement.
+     *
+     * @param instance the instance of the queue whose filter function has parked them; null for the child's own
+     */
+    Map<EntityRef, RetryState> retryStates(Attachment attachment, @Nullable String instance, List<EntityRef> entities);
+
     // Search and selection by operators
 
     /** A bound that excludes nothing, and that every store can represent. */
@@ -233,8 +267,9 @@ public interface Parked {
      * @param upTo the version of the last of these events; 0 if there are none
      * @param events their number
      * @param publishedAt the latest publication time among them
+     * @param message the {@linkplain Causes#message message} of its cause
      */
-    record Selected(long entityNo, Instant parkedAt, long upTo, long events, Instant publishedAt) {}
+    record Selected(long entityNo, Instant parkedAt, long upTo, long events, Instant publishedAt, String message) {}
 
     /** Reads the database's clock. */
     Instant now();

@@ -3,6 +3,7 @@ package dev.fanout.testkit.memory;
 
 import dev.fanout.internal.store.Blocks.Block;
 import dev.fanout.internal.store.Blocks.Decided;
+import dev.fanout.internal.store.Parked.RetryState;
 import dev.fanout.testkit.internal.StoredWait;
 import java.time.Instant;
 import java.util.Comparator;
@@ -122,6 +123,14 @@ final class BlockTable {
         return row.block().parked()
                 && scheduledRetries.getOrDefault(key, 0) < retries
                 && row.triedAt().isAfter(staleUntil);
+    }
+
+    Optional<RetryState> retryState(long instance, long entityNo) {
+        int retries = scheduledRetries.getOrDefault(new BlockKey(instance, entityNo), 0);
+        return find(instance, entityNo)
+                .filter(row -> row.block().parked())
+                .map(row ->
+                        new RetryState(row.block().attempts(), false, true, true, false, retries, row.triedAt(), null));
     }
 
     /** Records a retry if the entity is parked and due, and returns whether it is. */

@@ -11,6 +11,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -242,6 +243,38 @@ final class MemoryParked implements Parked {
                 }
             }
             return due;
+        });
+    }
+
+    @Override
+    public void storeSchedule(Layout.Attachment attachment, List<Duration> schedule) {
+        nodeConnection.write(() -> {
+            database.parked.storeSchedule(attachment, schedule);
+            return schedule;
+        });
+    }
+
+    @Override
+    public Optional<List<Duration>> schedule(Layout.Attachment attachment) {
+        return nodeConnection.read(() -> database.parked.schedule(attachment));
+    }
+
+    @Override
+    public Map<EntityRef, RetryState> retryStates(
+            Layout.Attachment attachment, @Nullable String instance, List<EntityRef> entities) {
+        return nodeConnection.read(() -> {
+            Map<EntityRef, RetryState> states = new HashMap<>();
+            for (EntityRef entity : entities) {
+                database.entities
+                        .row(entity)
+                        .flatMap(row -> instance == null
+                                ? database.parked.retryState(attachment, row.no())
+                                : database.queues
+                                        .find(attachment.child(), entity.tenant(), instance)
+                                        .flatMap(one -> database.queues.blocks.retryState(one.no(), row.no())))
+                        .ifPresent(state -> states.put(entity, state));
+            }
+            return states;
         });
     }
 

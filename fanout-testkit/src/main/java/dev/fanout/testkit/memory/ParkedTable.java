@@ -4,6 +4,7 @@ package dev.fanout.testkit.memory;
 import dev.fanout.EntityRef;
 import dev.fanout.ParkedEntity;
 import dev.fanout.internal.store.AttemptLimit;
+import dev.fanout.internal.store.Causes;
 import dev.fanout.internal.store.Cursors.Blocked;
 import dev.fanout.internal.store.Cursors.Checkpoint;
 import dev.fanout.internal.store.Cursors.Freed;
@@ -18,6 +19,7 @@ import dev.fanout.internal.store.Leases;
 import dev.fanout.internal.store.Parked.Action;
 import dev.fanout.internal.store.Parked.Position;
 import dev.fanout.internal.store.Parked.Request;
+import dev.fanout.internal.store.Parked.RetryState;
 import dev.fanout.internal.store.Parked.Selected;
 import dev.fanout.internal.store.Parked.Waiting;
 import dev.fanout.internal.store.ParkedCause;
@@ -68,6 +70,8 @@ final class ParkedTable {
 
     private final Map<Integer, AttemptLimit> limits = new HashMap<>();
 
+    private final Map<Integer, List<Duration>> schedules = new HashMap<>();
+
     private final UndoLog undoLog;
     private long requestCount;
 
@@ -112,7 +116,7 @@ final class ParkedTable {
         }
 
         String causeKey() {
-            return CauseKeys.of(cause.cause());
+            return Causes.key(cause.cause());
         }
 
         ParkedRow retryable(boolean retryable, @Nullable PendingRequest request) {
@@ -414,7 +418,13 @@ final class ParkedTable {
                 .map(LogTable.LogRow::committedAt)
                 .max(Comparator.naturalOrder())
                 .orElse(Instant.EPOCH);
-        return new Selected(row.parkedKey().entity(), row.parkedAt(), upTo, covered.size(), publishedAt);
+        return new Selected(
+                row.parkedKey().entity(),
+                row.parkedAt(),
+                upTo,
+                covered.size(),
+                publishedAt,
+                Causes.message(row.cause().cause()));
     }
 
     long requestSelected(Layout.Attachment attachment, List<Selected> selected, Action action) {
@@ -576,6 +586,31 @@ final class ParkedTable {
 
     Map<Integer, AttemptLimit> limits() {
         return Map.copyOf(limits);
+    }
+
+    void storeSchedule(Layout.Attachment attachment, List<Duration> schedule) {
+        undoLog.put(schedules, attachment.no(), List.copyOf(schedule));
+    }
+
+    Optional<List<Duration>> schedule(Layout.Attachment attachment) {
+        return Optional.ofNullable(schedules.get(attachment.no()));
+    }
+
+    Optional<RetryState> retryState(Layout.Attachment attachment, long entity) {
+        ParkedKey key = new ParkedKey(attachment.no(), entity);
+        return Optional.ofNullable(entities.get(key)).map(row -> {
+            Tally count = Objects.requireNonNull(counts.get(key));
+            PendingRequest request = row.requestCount();
+            return new RetryState(
+                    count.failures(),
+                    count.summary() != null,
+                    row.cause().retryable(),
+                    otherFailures.containsKey(key),
+                    row.isRejected(),
+                    retries(row),
+                    row.lastTriedAt(),
+                    request == null ? null : request.action());
+        });
     }
 
     private void requestRetry(ParkedRow row) {

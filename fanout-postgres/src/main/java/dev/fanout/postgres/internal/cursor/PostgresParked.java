@@ -20,12 +20,15 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -207,7 +210,8 @@ public final class PostgresParked implements Parked {
                                 EventRowMapper.instant(row.getLong(2)),
                                 row.getLong(3),
                                 row.getLong(4),
-                                EventRowMapper.instant(row.getLong(5))));
+                                EventRowMapper.instant(row.getLong(5)),
+                                row.getString(6)));
             }
         });
     }
@@ -351,6 +355,63 @@ public final class PostgresParked implements Parked {
                                 row.getString(1), new EntityRef(row.getString(2), row.getString(3), row.getString(4))));
             }
         });
+    }
+
+    @Override
+    public void storeSchedule(Attachment attachment, List<Duration> schedule) {
+        connectionRunner.autocommit("storing a retry schedule", connection -> {
+            try (NamedStatement call = statements.prepare(connection, "cursor/store-schedule")) {
+                call.set("attachment", attachment.no()).set("micros", micros(schedule));
+                return call.execute();
+            }
+        });
+    }
+
+    @Override
+    public Optional<List<Duration>> schedule(Attachment attachment) {
+        return connectionRunner.autocommit("reading a retry schedule", connection -> {
+            try (NamedStatement call = statements.prepare(connection, "cursor/read-schedule")) {
+                call.set("attachment", attachment.no());
+                return call.results().all(row -> (Long[]) row.getArray(1).getArray()).stream()
+                        .findFirst()
+                        .map(intervals -> Stream.of(intervals)
+                                .map(micros -> Duration.of(micros, ChronoUnit.MICROS))
+                                .toList());
+            }
+        });
+    }
+
+    @Override
+    public Map<EntityRef, RetryState> retryStates(
+            Attachment attachment, @Nullable String instance, List<EntityRef> entities) {
+        return connectionRunner.autocommit("reading the retries of parked entities", connection -> {
+            try (NamedStatement call =
+                    statements.prepare(connection, "jdbc/plan-by-index", "cursor/read-retry-states")) {
+                call.setTexts("tenants", entities, EntityRef::tenant)
+                        .setTexts("types", entities, EntityRef::type)
+                        .setTexts("ids", entities, EntityRef::id)
+                        .set("instance", instance)
+                        .set("attachment", attachment.no())
+                        .set("queue", attachment.child());
+                return call.results().skip(1).all(PostgresParked::retryState).stream()
+                        .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue, (first, same) -> first));
+            }
+        });
+    }
+
+    private static Map.Entry<EntityRef, RetryState> retryState(ResultSet row) throws SQLException {
+        String request = row.getString(11);
+        return Map.entry(
+                new EntityRef(row.getString(1), row.getString(2), row.getString(3)),
+                new RetryState(
+                        row.getInt(4),
+                        row.getBoolean(5),
+                        row.getBoolean(6),
+                        row.getBoolean(7),
+                        row.getBoolean(8),
+                        row.getInt(9),
+                        EventRowMapper.instant(row.getLong(10)),
+                        request == null ? null : Action.valueOf(request)));
     }
 
     private PreparedStatement prepareRetry(Connection connection, String name) throws SQLException {

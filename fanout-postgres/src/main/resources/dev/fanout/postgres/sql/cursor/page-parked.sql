@@ -5,7 +5,7 @@ select t.tenant, t.type, t.id, b.version, e.id, b.cause, b.attempts,
        (extract(epoch from b.parked_at) * 1000000)::bigint, (extract(epoch from b.last_tried_at) * 1000000)::bigint,
        (select count(*) from ${schema}.parked_event p where p.attachment = b.attachment and p.entity_no = b.entity_no), b.entity_no
   from (select * from ${schema}.parked_entity o
-         where o.attachment = :attachment and coalesce(pg_catalog.to_hex(o.cause_key) = :cause_key, true)
+         where o.attachment = :attachment and (:cause_key::text is null or pg_catalog.to_hex(${include:cause-key o}) = :cause_key)
            and (o.parked_at, o.entity_no) > (:after_parked_at::timestamptz, :after_entity)
          order by o.parked_at, o.entity_no limit :limit) b
  cross join lateral (select k.tenant, k.type, k.id from ${schema}.entity k where k.no = b.entity_no limit 1) t

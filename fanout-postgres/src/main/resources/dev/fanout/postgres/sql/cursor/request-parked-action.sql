@@ -7,7 +7,7 @@ with matching as materialized (
     select b.attachment, b.entity_no
       from (select (select t.no from ${schema}.entity t where t.tenant = :tenant and t.type = :type and t.id = :id) as no) one
       join ${schema}.parked_entity b on b.attachment = :attachment and (:all_entities or b.entity_no = one.no)
-     where coalesce(pg_catalog.to_hex(b.cause_key) = :cause_key, true)
+     where (:cause_key::text is null or pg_catalog.to_hex(${include:cause-key b}) = :cause_key)
      order by b.entity_no
        for update of b
 ), requested as (

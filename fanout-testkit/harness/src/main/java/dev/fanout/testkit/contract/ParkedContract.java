@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.fanout.ParkedEntity;
+import dev.fanout.internal.store.Causes;
 import dev.fanout.internal.store.Cursors.Blocked;
 import dev.fanout.internal.store.Cursors.Checkpoint;
 import dev.fanout.internal.store.Cursors.Counts;
@@ -387,6 +388,40 @@ abstract class ParkedContract<T> extends StoreFixture<T> {
         String rest = " was rejected by the index".repeat(100);
         parkWith("1" + rest, "1234567" + rest);
         assertThat(causes(10)).extracting(ParkedCause::entities).containsExactly(2L);
+    }
+
+    @Test
+    void a_status_code_or_an_sqlstate_splits_a_group_and_another_number_does_not() {
+        Map<String, Integer> groups = Map.ofEntries(
+                Map.entry("java.io.IOException: HTTP %s for order 7", 2),
+                Map.entry("HTTP/1.1 %s", 2),
+                Map.entry("the gateway answered %s", 2),
+                Map.entry("(Service: S3, Status Code: %s, Request ID: 8f2a)", 2),
+                Map.entry("Server returned HTTP response code: %s for URL", 2),
+                Map.entry("{\"statusCode\":%s}", 2),
+                Map.entry("a.RestClientException: %s : [no body]", 2),
+                Map.entry("%s from the gateway", 2),
+                Map.entry("charge failed with %s", 2),
+                Map.entry("the raised message is omitted (SQLSTATE P0%s, table t)", 2),
+                Map.entry("SQL state [23%s]; error code [0]", 2),
+                Map.entry("rejected. ".repeat(50) + "status=%s", 2),
+                Map.entry("order %s got HTTP 500", 1),
+                Map.entry("no such order: %s", 1),
+                Map.entry("status 500 after %s ms", 1),
+                Map.entry("GET https://shop.example/orders/%s", 1),
+                Map.entry("invalid postcode 1%s5", 1),
+                Map.entry("timeout\nHTTP %s", 1));
+        groups.forEach((format, expected) -> {
+            String first = format.formatted(404);
+            String second = format.formatted(503);
+            parkWith(first, second);
+
+            assertThat(causes(10)).as(format).hasSize(expected);
+            assertThat(page(Optional.of(causes(10).get(0).key()), Position.START, 10))
+                    .as(format)
+                    .hasSize(3 - expected);
+            assertThat(Causes.key(first).equals(Causes.key(second))).as(format).isEqualTo(expected == 1);
+        });
     }
 
     @Test

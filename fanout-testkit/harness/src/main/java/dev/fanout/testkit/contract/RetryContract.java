@@ -4,6 +4,7 @@ package dev.fanout.testkit.contract;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
+import dev.fanout.EntityRef;
 import dev.fanout.InstanceSpec;
 import dev.fanout.internal.store.AttemptLimit;
 import dev.fanout.internal.store.Blocks;
@@ -13,6 +14,8 @@ import dev.fanout.internal.store.Claims;
 import dev.fanout.internal.store.Claims.Claim;
 import dev.fanout.internal.store.Claims.ClaimKind;
 import dev.fanout.internal.store.Claims.Claimed;
+import dev.fanout.internal.store.Claims.DeadItem;
+import dev.fanout.internal.store.Claims.DeadSelection;
 import dev.fanout.internal.store.Claims.Holding;
 import dev.fanout.internal.store.Claims.InstanceQueue;
 import dev.fanout.internal.store.Claims.Retry;
@@ -33,6 +36,7 @@ import dev.fanout.internal.store.Parked;
 import dev.fanout.internal.store.Parked.Action;
 import dev.fanout.internal.store.Parked.InstanceEntity;
 import dev.fanout.internal.store.Parked.Position;
+import dev.fanout.internal.store.Parked.RetryState;
 import dev.fanout.internal.store.Parked.Selected;
 import dev.fanout.internal.store.Parked.Waiting;
 import dev.fanout.internal.store.Queues.Enqueued;
@@ -669,14 +673,103 @@ abstract class RetryContract<T> extends QueueFixture<T> {
                 .containsExactly(0L);
         Selected all = selections.select(queue, null, null, now, now).get(0);
         assertThat(all.upTo()).isEqualTo(3);
+        assertThat(all.message()).isEqualTo("broken");
 
-        Selected earlier = new Selected(all.entityNo(), Instant.EPOCH, 3, 3, now);
-        Selected part = new Selected(all.entityNo(), all.parkedAt(), 2, 2, now);
+        Selected earlier = new Selected(all.entityNo(), Instant.EPOCH, 3, 3, now, "");
+        Selected part = new Selected(all.entityNo(), all.parkedAt(), 2, 2, now, "");
         assertThat(selections.requestSelected(queue, List.of(earlier), Action.DISCARD))
                 .isZero();
         assertThat(selections.requestSelected(queue, List.of(part), Action.DISCARD))
                 .isOne();
         assertThat(requests()).containsExactly("DISCARD a 2");
+    }
+
+    @Test
+    void a_schedule_is_unknown_until_it_is_stored() {
+        assertThat(store.parked().schedule(queue)).isEmpty();
+        store.parked().storeSchedule(queue, ONCE);
+        assertThat(store.parked().schedule(queue)).contains(ONCE);
+        store.parked().storeSchedule(queue, List.of());
+        assertThat(store.parked().schedule(queue)).contains(List.of());
+    }
+
+    @Test
+    void the_retry_state_has_the_count_the_retries_and_the_request() {
+        EntityRef a = AppendBuilder.asset("a");
+        EntityRef b = AppendBuilder.asset("b");
+        List<EntityRef> entities = List.of(a, b, AppendBuilder.asset("unknown"));
+        park("a", 1, 0, true, true);
+        park("b", 1, 0, false);
+        store.parked().retryParked(queue, ALWAYS, 9);
+        Instant triedA = store.parked().find(queue, a).orElseThrow().lastTriedAt();
+        Instant triedB = store.parked().find(queue, b).orElseThrow().lastTriedAt();
+
+        assertThat(store.parked().retryStates(queue, null, entities))
+                .isEqualTo(Map.of(
+                        a, new RetryState(1, false, true, true, false, 1, triedA, Action.REQUEUE),
+                        b, new RetryState(1, false, false, false, false, 0, triedB, null)));
+        assertThat(store.parked().retryStates(queue, ID, entities)).isEmpty();
+        store.eventAttempts().endAttempts(queue, 0, null, new AttemptLimit(2, true));
+        assertThat(store.parked().retryStates(queue, null, List.of(b)))
+                .isEqualTo(Map.of(b, new RetryState(1, true, true, true, false, 0, triedB, Action.REQUEUE)));
+    }
+
+    @Test
+    void an_entity_that_is_parked_for_an_instance_has_a_retry_state() {
+        parkForInstance();
+        List<EntityRef> entities = List.of(AppendBuilder.asset("a"), AppendBuilder.asset("b"));
+        store.parked().takeDueInstanceEntities(queue.child(), ALWAYS, 9);
+
+        assertThat(store.parked().retryStates(queue, ID, entities).values())
+                .extracting(RetryState::failures, RetryState::retryable, RetryState::retries)
+                .containsExactly(tuple(2, true, 1));
+        assertThat(store.parked().retryStates(queue, null, entities)).isEmpty();
+    }
+
+    @Test
+    void dead_items_are_selected_by_instance_entity_and_time() {
+        long instance = enqueueOnePerEntity(2);
+        List<Claim> claims = store.claims().claim(List.of(instance), 9, MINUTE, 5);
+        claims.forEach(claim -> store.claims().hold(List.of(claim), Holding.rejected("gone\nat a frame")));
+        String tenant = EntityRef.DEFAULT_TENANT;
+        EntityRef a = AppendBuilder.asset("a");
+
+        List<DeadItem> all = selectDead(DeadSelection.of(null, null));
+        assertThat(all)
+                .extracting(
+                        DeadItem::line,
+                        item -> item.dead().cause(),
+                        item -> item.dead().claim().no())
+                .containsExactly(
+                        tuple(
+                                new InstanceQueue(instance, tenant, ID),
+                                "gone",
+                                claims.get(0).no()),
+                        tuple(
+                                new InstanceQueue(instance, tenant, ID),
+                                "gone",
+                                claims.get(1).no()));
+        assertThat(store.claims().selectDead(queue.child(), DeadSelection.of(null, null), 1))
+                .containsExactly(all.get(0));
+        assertThat(selectDead(DeadSelection.of(tenant, null))).isEqualTo(all);
+        assertThat(selectDead(DeadSelection.of(tenant, ID))).isEqualTo(all);
+        assertThat(selectDead(DeadSelection.of("other", null))).isEmpty();
+        assertThat(selectDead(DeadSelection.of(tenant, "other"))).isEmpty();
+        assertThat(selectDead(new DeadSelection(tenant, ID, a, 1, Parked.UNBOUNDED)))
+                .extracting(item -> item.dead().claim().entityNo())
+                .containsExactly(records("a").get(0).entityNo());
+        assertThat(selectDead(new DeadSelection(tenant, ID, a, 2, Parked.UNBOUNDED)))
+                .isEmpty();
+        assertThat(selectDead(
+                        new DeadSelection(null, null, null, 0, all.get(1).dead().diedAt())))
+                .isEqualTo(all);
+        assertThat(selectDead(new DeadSelection(
+                        null, null, null, 0, all.get(0).dead().diedAt().minusMillis(1))))
+                .isEmpty();
+    }
+
+    private List<DeadItem> selectDead(DeadSelection selection) {
+        return store.claims().selectDead(queue.child(), selection, 9);
     }
 
     private List<LogRecord> records(String id) {

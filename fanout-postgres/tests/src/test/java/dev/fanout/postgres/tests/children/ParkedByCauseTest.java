@@ -31,7 +31,29 @@ class ParkedByCauseTest {
     private static final String CHILD = Engines.CHILD;
 
     @Test
+    void status_codes_also_split_the_entities_that_were_parked_before_the_upgrade(TestDatabase database) {
+        database.reset();
+        Projection projection = event -> Outcome.park(event.entity().id().startsWith("gone") ? "HTTP 404" : "HTTP 503");
+        try (Yard yard = Yard.with(database, child -> child.projection(projection));
+                Fanout<Connection> tool =
+                        Fanout.builder(PostgresStore.of(database.dataSource())).build()) {
+            yard.appendToEach("gone-", 3);
+            yard.appendToEach("down-", 2);
+            yard.awaitParked(ids -> ids.size() == 5);
+            database.execute("update fanout.parked_entity set code_key = null where entity_no % 2 = 0");
+
+            List<ParkedCause> causes = EngineAccess.of(tool.children()).parkedCauses(CHILD, 10);
+            assertThat(causes).extracting(ParkedCause::entities).containsExactly(3L, 2L);
+            assertThat(EngineAccess.of(tool.children())
+                            .discardByCause(CHILD, causes.get(0).key()))
+                    .isEqualTo(3);
+            yard.awaitParked(List.of("down-0", "down-1")::equals);
+        }
+    }
+
+    @Test
     void an_operator_pages_through_parked_entities_and_resolves_them_by_cause(TestDatabase database) {
+        database.reset();
         AtomicBoolean fixed = new AtomicBoolean();
         Projection projection = event -> fixed.get()
                 ? Outcome.applied()
