@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.cli;
 
+import java.util.List;
 import picocli.CommandLine.Option;
 
 /** The {@code --yes} option of a destructive command. */
@@ -17,8 +18,15 @@ final class Confirmation {
      * @param effect completes the sentence "This will ..."
      */
     void require(Session session, String effect) {
+        require(session, effect, List.of());
+    }
+
+    /** Also lists the messages of the failures that the command covers. */
+    void require(Session session, String effect, List<String> messages) {
         Output output = session.output();
-        output.note("In " + session.target() + ", this will " + effect + ".");
+        output.note("In " + session.target() + ", this will " + effect + "."
+                + (messages.isEmpty() ? "" : " It covers these messages:"));
+        messages.forEach(message -> output.note("  " + message));
         if (yes) {
             return;
         }

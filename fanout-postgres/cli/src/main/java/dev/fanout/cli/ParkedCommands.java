@@ -7,6 +7,7 @@ import dev.fanout.Event;
 import dev.fanout.ParkedEntity;
 import dev.fanout.internal.bridge.EngineAccess;
 import dev.fanout.internal.bridge.ParkedOperations.ParkedPage;
+import dev.fanout.internal.bridge.ParkedOutlook;
 import dev.fanout.internal.problem.DiscardRefusals;
 import dev.fanout.internal.store.ParkedCause;
 import java.time.Duration;
@@ -14,6 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -37,7 +39,7 @@ final class ParkedCommands {
     private static final Duration OWNER_TIMEOUT = Duration.ofMinutes(2);
     private static final String NEVER_RECEIVES = " then never receives, except in a later rebuild";
 
-    private static Map<String, Object> json(ParkedEntity parked) {
+    private static Map<String, Object> json(ParkedEntity parked, ParkedOutlook outlook) {
         return Json.object(
                 "entity",
                 parked.entity(),
@@ -54,7 +56,11 @@ final class ParkedCommands {
                 "lastTriedAt",
                 parked.lastTriedAt(),
                 "waiting",
-                parked.waiting());
+                parked.waiting(),
+                "next",
+                outlook.describe(),
+                "nextRetryAt",
+                outlook.nextRetryAt());
     }
 
     private static Map<String, Object> json(String child, ParkedCause group) {
@@ -82,13 +88,14 @@ final class ParkedCommands {
         return command(session, "discard --event-version " + version, child, null, entity);
     }
 
-    private static Exit requested(Session session, String child, String action, long entities) {
+    private static Exit requested(Session session, String child, String action, long entities, String warning) {
         session.output()
                 .result(
-                        Json.object("child", child, "action", action, "entities", entities),
+                        Json.object("child", child, "action", action, "entities", entities, "warning", warning),
                         entities == 0
                                 ? "No parked entity of " + child + " matches."
-                                : "Requested the " + action + " of " + Text.entities(entities) + ". The node that runs "
+                                : "Requested the " + action + " of " + Text.entities(entities) + ". "
+                                        + (warning.isEmpty() ? "" : warning + " ") + "The node that runs "
                                         + child + " executes it. Check the result with: "
                                         + session.command("parked list", child));
         return Exit.OK;
@@ -133,8 +140,11 @@ final class ParkedCommands {
             List<Map<String, Object>> causes = new ArrayList<>();
             List<String> lines = instance == null ? causes(session, causes) : new ArrayList<>();
             ParkedPage page = page(session);
+            Function<ParkedEntity, ParkedOutlook> outlooks = EngineAccess.of(
+                            session.fanout().children())
+                    .outlooksOf(String.valueOf(child), instance, page.entities());
             if (child != null && !page.entities().isEmpty()) {
-                describe(session, child, page, lines);
+                describe(session, child, page, outlooks, lines);
             } else if (!causes.isEmpty() && child == null) {
                 lines.add("");
                 lines.add("Next: "
@@ -143,8 +153,9 @@ final class ParkedCommands {
             } else if (instance != null) {
                 lines.add("Nothing is parked.");
             }
-            List<Map<String, Object>> entities =
-                    page.entities().stream().map(ParkedCommands::json).toList();
+            List<Map<String, Object>> entities = page.entities().stream()
+                    .map(parked -> json(parked, outlooks.apply(parked)))
+                    .toList();
             session.output().result(Json.object("causes", causes, "entities", entities, "next", page.next()), lines);
             return Exit.OK;
         }
@@ -187,9 +198,23 @@ final class ParkedCommands {
                             Optional.empty());
         }
 
-        private void describe(Session session, String name, ParkedPage page, List<String> lines) {
+        private void describe(
+                Session session,
+                String name,
+                ParkedPage page,
+                Function<ParkedEntity, ParkedOutlook> outlooks,
+                List<String> lines) {
             Table table = new Table(
-                    "TENANT", "TYPE", "ID", "VERSION", "EVENTS", "PARKED AT", "ATTEMPTS", "LAST TRIED", "CAUSE");
+                    "TENANT",
+                    "TYPE",
+                    "ID",
+                    "VERSION",
+                    "EVENTS",
+                    "PARKED AT",
+                    "ATTEMPTS",
+                    "LAST TRIED",
+                    "NEXT",
+                    "CAUSE");
             for (ParkedEntity parked : page.entities()) {
                 EntityRef entity = parked.entity();
                 table.add(
@@ -201,6 +226,7 @@ final class ParkedCommands {
                         parked.parkedAt(),
                         parked.attempts(),
                         parked.lastTriedAt(),
+                        outlooks.apply(parked).describe(),
                         Text.summary(parked.cause(), 80));
             }
             lines.add("");
@@ -263,11 +289,18 @@ final class ParkedCommands {
                     + parked.version() + ", id " + parked.event());
             lines.add("Parked:   " + Text.time(parked.parkedAt()) + ", holding " + Text.events(parked.waiting()));
             lines.add("Attempts: " + parked.attempts() + ", the last at " + Text.time(parked.lastTriedAt()));
+            ParkedOutlook outlook = EngineAccess.of(session.fanout().children())
+                    .outlooksOf(child, instance, List.of(parked))
+                    .apply(parked);
+            lines.add("Next:     " + outlook.describe());
             lines.addAll(Text.labelled("Cause:    ", parked.cause()));
             event.filter(failed -> payloads)
                     .ifPresent(failed -> lines.add("Payload:  " + Json.oneLine(failed.payload())));
             lines.add("");
             lines.add("After the fix: " + command(session, "requeue", child, instance, entity));
+            if (!outlook.warning().isEmpty()) {
+                lines.add("               " + outlook.warning());
+            }
             if (instance == null) {
                 lines.add("To give up only this event: " + discardCommand(session, child, entity, parked.version()));
             }
@@ -275,7 +308,7 @@ final class ParkedCommands {
                 lines.add("To drop " + Text.count(parked.waiting(), "parked event: ", "parked events: ")
                         + command(session, "discard", child, instance, entity));
             }
-            Map<String, Object> json = json(parked);
+            Map<String, Object> json = json(parked, outlook);
             json.put("event", event.map(failed -> Json.event(failed, payloads)));
             session.output().result(json, lines);
             return Exit.OK;
@@ -290,7 +323,8 @@ final class ParkedCommands {
         @Override
         public Exit run(Session session) {
             selection.validate();
-            return requested(session, selection.child, "requeue", selection.requeue(session));
+            String warning = selection.warning(session);
+            return requested(session, selection.child, "requeue", selection.requeue(session), warning);
         }
     }
 
@@ -326,14 +360,16 @@ final class ParkedCommands {
             }
             ParkedSelection.ReviewedDiscard discard = selection.review(session);
             confirmation.require(
-                    session, "discard " + discard.description() + ", which " + selection.child + NEVER_RECEIVES);
+                    session,
+                    "discard " + discard.description() + ", which " + selection.child + NEVER_RECEIVES,
+                    discard.messages());
             long entities = discard.request()
                     .get()
                     .orElseThrow(() -> new CommandFailure(
                             Exit.FAILED,
                             "nothing was discarded: the parked events have changed since they were counted",
                             "Run the command again. If they keep changing, pause " + selection.child + " first."));
-            return requested(session, selection.child, "discard", entities);
+            return requested(session, selection.child, "discard", entities, "");
         }
 
         private Exit discardEvent(Session session, String child, EntityRef entity, long number) {

@@ -8,6 +8,8 @@ import dev.fanout.ParkedEntity;
 import dev.fanout.internal.bridge.DeliveryTrace;
 import dev.fanout.internal.bridge.EngineAccess;
 import dev.fanout.internal.bridge.ParkedOperations.ParkedReview;
+import dev.fanout.internal.store.Causes;
+import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.Supplier;
@@ -77,6 +79,14 @@ final class ParkedSelection {
         return tenant.entity(type, id);
     }
 
+    /** Returns the sentence which says that a requeue may use up an attempt, or an empty string. */
+    String warning(Session session) {
+        return instance != null
+                ? ""
+                : EngineAccess.of(session.fanout().children())
+                        .requeueWarning(child, type != null && id != null ? tenant.entity(type, id) : null);
+    }
+
     long requeue(Session session) {
         Optional<ParkedEntities> ofInstance = ofInstance(session);
         Children<?> children = session.fanout().children();
@@ -97,9 +107,10 @@ final class ParkedSelection {
      * A discard that is bound to the events that were parked when it was prepared.
      *
      * @param description names those events
+     * @param messages lists their different messages
      * @param request returns the number of entities, or empty if the events have changed
      */
-    record ReviewedDiscard(String description, Supplier<OptionalLong> request) {}
+    record ReviewedDiscard(String description, List<String> messages, Supplier<OptionalLong> request) {}
 
     /** Prepares the discard of what is selected now. Fails if a named entity is not parked. */
     ReviewedDiscard review(Session session) {
@@ -113,6 +124,7 @@ final class ParkedSelection {
             ParkedEntity parked = find(session, child, ofInstance, entity);
             return new ReviewedDiscard(
                     events(parked.waiting()) + " of " + entity,
+                    Causes.summarize(Stream.of(Causes.message(parked.cause()))),
                     () -> ofInstance.get().discardReviewed(parked) ? OptionalLong.of(1) : OptionalLong.empty());
         }
         Children<?> children = session.fanout().children();
@@ -125,6 +137,7 @@ final class ParkedSelection {
                 : Text.entities(review.entities()) + (cause == null ? "" : " with cause " + cause);
         return new ReviewedDiscard(
                 events(review.events()) + " of " + owners,
+                review.messages(),
                 () -> EngineAccess.of(children).discardReviewed(child, cause, entity, review.token()));
     }
 
@@ -156,8 +169,9 @@ final class ParkedSelection {
     private static CommandFailure notParked(Session session, String child, EntityRef entity) {
         String remedy = DeliveryTrace.read(session.fanout().inspect(), entity).stream()
                 .filter(trace -> trace.delivery().child().equals(child) && trace.isWaiting())
-                .map(trace -> "Its version " + trace.nextVersion() + " is waiting or being retried. If it can never"
-                        + " succeed, give it up: "
+                .map(trace -> "Its version " + trace.nextVersion() + " is waiting or being retried. To retry it now: "
+                        + RetryCommand.command(session, child, entity)
+                        + " If it can never succeed, give it up: "
                         + ParkedCommands.discardCommand(session, child, entity, trace.nextVersion()))
                 .findFirst()
                 .orElse("Check the type, the id and --tenant: " + session.command("parked list", child));

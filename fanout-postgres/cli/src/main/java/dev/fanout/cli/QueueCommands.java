@@ -5,10 +5,16 @@ import dev.fanout.Children;
 import dev.fanout.Event;
 import dev.fanout.Inspector;
 import dev.fanout.Queue;
+import dev.fanout.internal.bridge.DeadItemOperations;
+import dev.fanout.internal.bridge.DeadItemOperations.Review;
+import dev.fanout.internal.bridge.EngineAccess;
+import dev.fanout.internal.store.Claims.DeadSelection;
+import dev.fanout.internal.store.ParkedCause;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -51,9 +57,7 @@ final class QueueCommands {
         }
 
         Optional<Queue.Depth> depth(Session session) {
-            return session.fanout().queue(queue).depths(tenant.orDefault(), Integer.MAX_VALUE).stream()
-                    .filter(depth -> depth.instance().equals(instance))
-                    .findFirst();
+            return EngineAccess.of(session.fanout().queue(queue)).depth(tenant.orDefault(), instance);
         }
 
         /** The API gives the same empty result for a mistyped instance as for a healthy one. */
@@ -200,21 +204,12 @@ final class QueueCommands {
         }
     }
 
-    @Command(name = "dead", description = "List the items that have exhausted their attempts.")
+    @Command(name = "dead", description = "List the items that have exhausted their attempts, and their causes.")
     static final class Dead implements Action {
-        @Parameters(index = "0", paramLabel = "QUEUE", description = "The queue.")
-        String queue = "";
-
-        @Parameters(
-                index = "1",
-                arity = "0..1",
-                paramLabel = "INSTANCE",
-                description = "The instance's id. Default: all instances of all tenants, or of --tenant.")
-        @Nullable
-        String instance;
+        private static final int CAUSES = 20;
 
         @Mixin
-        TenantOption tenantOption = new TenantOption();
+        DeadItemSelection selection = new DeadItemSelection();
 
         @Option(
                 names = "--limit",
@@ -228,14 +223,9 @@ final class QueueCommands {
 
         @Override
         public Exit run(Session session) {
-            Queue api = session.fanout().queue(queue);
-            String tenant = tenantOption.orDefault();
-            List<Queue.Dead> items = instance == null && tenantOption.given == null
-                    ? api.allDead(limit + 1)
-                    : instances(session, queue, instance, tenantOption).stream()
-                            .flatMap(id -> api.dead(tenant, id, limit + 1).stream())
-                            .limit(limit + 1L)
-                            .toList();
+            String queue = selection.queue;
+            Review review = selection.review(session);
+            List<Queue.Dead> items = read(session, review);
             boolean truncated = items.size() > limit;
             Table table = new Table(
                     "DIED AT", "TENANT", "INSTANCE", "TYPE", "ID", "VERSION", "EVENT", "ATTEMPTS", "CAUSE", "PAYLOAD");
@@ -267,18 +257,28 @@ final class QueueCommands {
                         "event",
                         Json.event(event, payloads)));
             }
-            List<String> lines = table.linesOr("No item is dead.");
+            List<ParkedCause> causes = review.causes().stream().limit(CAUSES).toList();
+            List<String> lines = new ArrayList<>();
+            if (!causes.isEmpty()) {
+                Table groups = new Table("KEY", "ITEMS", "SINCE", "CAUSE");
+                causes.forEach(group ->
+                        groups.add(group.key(), group.entities(), group.oldest(), Text.summary(group.example(), 200)));
+                lines.addAll(groups.linesOr(""));
+                lines.add("");
+            }
+            lines.addAll(table.linesOr("No item is dead."));
             if (truncated) {
                 lines.add("There are more items. Raise --limit.");
             }
-            if (!items.isEmpty()) {
+            if (!items.isEmpty() && !selection.isPartial()) {
                 Queue.Item first = items.get(0).item();
                 String ofFirst = Text.tenantOption(first.tenant());
                 boolean several = items.stream()
                         .map(Queue.Dead::item)
                         .anyMatch(item -> !item.tenant().equals(first.tenant())
                                 || !item.instance().equals(first.instance()));
-                String scope = tenantOption.given == null ? "" : " --tenant=" + Text.shellWord(tenant);
+                String scope =
+                        selection.tenant.given == null ? "" : " --tenant=" + Text.shellWord(selection.tenant.given);
                 lines.add("After the fix: "
                         + (several
                                 ? session.command("queue requeue --all" + scope, queue)
@@ -286,14 +286,43 @@ final class QueueCommands {
                 lines.add("To give up" + (several ? " on the first instance: " : ": ")
                         + session.command("queue discard" + ofFirst, queue, first.instance()));
             }
-            session.output().result(Json.object("items", json, "truncated", truncated), lines);
+            if (!causes.isEmpty() && selection.id == null && (causes.size() > 1 || selection.cause != null)) {
+                String key = causes.get(0).key();
+                lines.add("To requeue the first cause: " + selection.command(session, "requeue", key));
+                lines.add("To discard the first cause: " + selection.command(session, "discard", key));
+            }
+            List<Map<String, Object>> groups = causes.stream()
+                    .map(group -> Json.object(
+                            "key",
+                            group.key(),
+                            "example",
+                            group.example(),
+                            "items",
+                            group.entities(),
+                            "oldest",
+                            group.oldest()))
+                    .toList();
+            session.output().result(Json.object("items", json, "truncated", truncated, "causes", groups), lines);
             return Exit.OK;
+        }
+
+        /** Returns more items than the limit if there are more. A review has only the first line of each cause. */
+        private List<Queue.Dead> read(Session session, Review review) {
+            Queue api = session.fanout().queue(selection.queue);
+            if (selection.isPartial()) {
+                return selection.operations(session).load(review.first(limit + 1));
+            }
+            return selection.tenant() == null
+                    ? api.allDead(limit + 1)
+                    : instances(session, selection.queue, selection.instance, selection.tenant).stream()
+                            .flatMap(id -> api.dead(selection.tenant.orDefault(), id, limit + 1).stream())
+                            .limit(limit + 1L)
+                            .toList();
         }
     }
 
     /** Returns a named instance, or else those of a tenant that have dead items. */
-    private static List<String> instances(
-            Session session, String queue, @Nullable String instance, TenantOption tenant) {
+    static List<String> instances(Session session, String queue, @Nullable String instance, TenantOption tenant) {
         if (instance == null) {
             List<Queue.Depth> depths = session.fanout().queue(queue).depths(tenant.orDefault(), Integer.MAX_VALUE);
             if (depths.isEmpty()) {
@@ -315,56 +344,47 @@ final class QueueCommands {
         return List.of(instance);
     }
 
-    @Command(name = "requeue", description = "Make dead items available again.")
+    @Command(
+            name = "requeue",
+            description = "Make dead items available again: those of an instance, a cause or an entity.")
     static final class Requeue implements Action {
-        @Parameters(index = "0", paramLabel = "QUEUE", description = "The queue.")
-        String queue = "";
-
-        @Parameters(index = "1", arity = "0..1", paramLabel = "INSTANCE", description = "The instance's id.")
-        @Nullable
-        String instance;
+        @Mixin
+        DeadItemSelection selection = new DeadItemSelection();
 
         @Option(names = "--all", description = "All instances of all tenants, or of --tenant.")
         boolean all;
 
-        @Mixin
-        TenantOption tenant = new TenantOption();
-
         @Override
         public Exit run(Session session) {
-            if (all == (instance != null)) {
-                throw new CommandFailure(
-                        Exit.USAGE,
-                        "give either an INSTANCE or --all",
-                        "List them: " + session.command("queue dead", queue));
+            if (all ? selection.instance != null : selection.instance == null && selection.cause == null) {
+                throw CommandFailure.usage(
+                        "give either an INSTANCE or --all, or a --cause",
+                        "List them: " + session.command("queue dead", selection.queue));
             }
-            Queue api = session.fanout().queue(queue);
-            boolean allTenants = all && tenant.given == null;
-            long items = allTenants
-                    ? api.requeueAll()
-                    : instances(session, queue, instance, tenant).stream()
-                            .mapToLong(id -> api.requeue(tenant.orDefault(), id))
-                            .sum();
-            session.output()
-                    .result(
-                            Json.object(
-                                    "queue",
-                                    queue,
-                                    "tenant",
-                                    allTenants ? Optional.empty() : tenant.orDefault(),
-                                    "instance",
-                                    Optional.ofNullable(instance),
-                                    "items",
-                                    items),
-                            "Requeued " + Text.count(items, "item", "items") + ".");
+            long items = requeue(session);
+            session.output().result(selection.json(items), "Requeued " + Text.count(items, "item", "items") + ".");
             return Exit.OK;
+        }
+
+        private long requeue(Session session) {
+            if (selection.isPartial()) {
+                return selection.operations(session).requeueReviewed(selection.reviewNamed(session));
+            }
+            Queue api = session.fanout().queue(selection.queue);
+            return selection.tenant() == null
+                    ? api.requeueAll()
+                    : instances(session, selection.queue, selection.instance, selection.tenant).stream()
+                            .mapToLong(id -> api.requeue(selection.tenant.orDefault(), id))
+                            .sum();
         }
     }
 
-    @Command(name = "discard", description = "Delete the dead items of an instance, oldest first.")
+    @Command(
+            name = "discard",
+            description = "Delete the dead items of an instance, a cause or an entity, oldest first.")
     static final class Discard implements Action {
         @Mixin
-        InstanceArguments named = new InstanceArguments();
+        DeadItemSelection selection = new DeadItemSelection();
 
         @Mixin
         Confirmation confirmation = new Confirmation();
@@ -373,37 +393,43 @@ final class QueueCommands {
                 names = "--limit",
                 paramLabel = "N",
                 converter = Limit.class,
-                description = "The most items. Default: 1000.")
-        int limit = 1000;
+                description = "The most items. Default: 1000, or all of a cause.")
+        @Nullable
+        Integer limit;
 
         @Override
         public Exit run(Session session) {
-            String tenant = named.tenant.orDefault();
-            Queue queue = session.fanout().queue(named.queue);
+            String instance = selection.instance;
+            if (instance == null && selection.cause == null) {
+                throw CommandFailure.usage(
+                        "give an INSTANCE or a --cause",
+                        "List them: " + session.command("queue dead", selection.queue));
+            }
+            DeadItemOperations queue = selection.operations(session);
             // MUST discard this list and not a later one, which can hold items that the operator has not confirmed.
-            List<Queue.Dead> listed = queue.dead(tenant, named.instance, limit);
-            if (listed.isEmpty()) {
-                named.requireExists(session);
-            } else {
+            Review listed = selection
+                    .reviewNamed(session)
+                    .first(Objects.requireNonNullElse(limit, selection.cause == null ? 1000 : Integer.MAX_VALUE));
+            if (!listed.items().isEmpty()) {
                 confirmation.require(
                         session,
-                        "delete " + Text.count(listed.size(), "dead item", "dead items") + " of " + named.describe());
+                        "delete " + Text.count(listed.items().size(), "dead item ", "dead items ")
+                                + selection.describe(),
+                        listed.messages());
             }
-            long items = queue.discard(listed);
-            long remaining = named.depth(session).map(Queue.Depth::dead).orElse(0L);
+            long items = queue.discardReviewed(listed);
+            long remaining = instance == null
+                    ? queue.review(DeadSelection.of(selection.tenant(), null))
+                            .items()
+                            .size()
+                    : queue.depth(selection.tenant.orDefault(), instance)
+                            .map(Queue.Depth::dead)
+                            .orElse(0L);
+            Map<String, Object> json = selection.json(items);
+            json.put("remaining", remaining);
             session.output()
                     .result(
-                            Json.object(
-                                    "queue",
-                                    named.queue,
-                                    "tenant",
-                                    tenant,
-                                    "instance",
-                                    named.instance,
-                                    "items",
-                                    items,
-                                    "remaining",
-                                    remaining),
+                            json,
                             "Discarded " + Text.count(items, "item", "items") + ". Still dead: " + remaining + ".");
             return Exit.OK;
         }

@@ -19,6 +19,7 @@ import picocli.CommandLine.Option;
             ResolveCommand.class,
             ParkedCommands.class,
             SettingsCommand.class,
+            RetryCommand.class,
             ChildCommands.Pause.class,
             ChildCommands.Resume.class,
             ChildCommands.Delay.class,
