@@ -41,6 +41,7 @@ final class Actions {
     private Action parse() {
         return switch (name) {
             case "requeue" -> new ParkedActions(name, exchange, child()).requeue();
+            case "retry" -> new ParkedActions(name, exchange, child()).retry();
             case "discard" -> new ParkedActions(name, exchange, child()).discard();
             case "discard-event" -> discardEvent();
             case "pause" -> onChild("", null, Result.PAUSED, () -> count(children.pause(child())));
@@ -48,12 +49,9 @@ final class Actions {
             case "rebuild" -> rebuild();
             case "cancel-rebuild" -> cancelRebuild();
             case "force-switch" -> forceSwitch();
-            case "requeue-dead",
-                    "requeue-parked",
-                    "requeue-all-dead",
-                    "pause-instance",
-                    "resume-instance",
-                    "retry-instance" -> new QueueActions(name, exchange, child()).parse();
+            case "requeue-dead", "discard-dead" -> new DeadItemActions(name, exchange, child()).parse();
+            case "requeue-parked", "pause-instance", "resume-instance", "retry-instance" ->
+                new QueueActions(name, exchange, child()).parse();
             case "refresh-documents" -> new DocumentActions(name, exchange).refresh();
             case "confirm-deletions" -> new DocumentActions(name, exchange).confirmDeletions();
             case "cancel-refresh" -> new DocumentActions(name, exchange).cancelRefresh();

@@ -12,6 +12,7 @@ import dev.fanout.Status;
 import dev.fanout.internal.bridge.DeliveryTrace;
 import dev.fanout.internal.bridge.EngineAccess;
 import dev.fanout.internal.bridge.ParkedOperations.ParkedPage;
+import dev.fanout.internal.bridge.ParkedOutlook;
 import dev.fanout.internal.problem.RebuildProblems;
 import dev.fanout.internal.store.FailureFacts;
 import dev.fanout.internal.store.ParkedCause;
@@ -19,6 +20,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** One child: its problems, parked entities, rebuild and partitions. */
@@ -90,6 +92,7 @@ final class ChildPage {
                                 .toList());
         if (attached) {
             model.with("fallbacks", FallbackList.model(exchange, name));
+            model.with("depth", child.child().kind() == Inspector.Kind.QUEUE ? QueuePages.depth(exchange, name) : null);
             addRateLimits(model);
             addParked(model);
             addRebuild(model, status);
@@ -113,6 +116,11 @@ final class ChildPage {
                             .with("entity", exchange.entityLink(event.entity()))
                             .with("eventType", event.type())
                             .with("version", event.version())
+                            .with(
+                                    "retry",
+                                    failure.kind() == FailureFacts.Kind.HANGING
+                                            ? null
+                                            : ParkedActions.retryButton(exchange, name, event.entity()))
                             .with(
                                     "discardEvent",
                                     Actions.discardEventButton(exchange, name, event.entity(), event.version())));
@@ -151,6 +159,8 @@ final class ChildPage {
         model.with("until", exchange.readUntil());
         ParkedPage page = EngineAccess.of(children).parkedPage(name, cause.isEmpty() ? null : cause, from, PAGE_SIZE);
         List<ParkedCause> causes = EngineAccess.of(children).parkedCauses(name, MAX_CAUSES + 1);
+        Function<ParkedEntity, ParkedOutlook> outlooks =
+                EngineAccess.of(children).outlooksOf(name, null, page.entities());
         model.withList(
                         "causes",
                         causes.stream().limit(MAX_CAUSES).map(this::cause).toList())
@@ -158,7 +168,7 @@ final class ChildPage {
                 .withList(
                         "entities",
                         page.entities().stream()
-                                .map(parked -> parkedRow(exchange, name, parked))
+                                .map(parked -> parkedRow(exchange, name, parked, outlooks.apply(parked)))
                                 .toList())
                 .with("filtered", !cause.isEmpty())
                 .with("searchUrl", exchange.url("/parked", "child", name))
@@ -201,10 +211,20 @@ final class ChildPage {
 
     /** Returns the values that describe a parked entity, with its buttons. */
     static Model parkedRow(Exchange exchange, String child, ParkedEntity parked) {
+        return parkedRow(
+                exchange,
+                child,
+                parked,
+                EngineAccess.of(exchange.fanout().children())
+                        .outlooksOf(child, null, List.of(parked))
+                        .apply(parked));
+    }
+
+    static Model parkedRow(Exchange exchange, String child, ParkedEntity parked, ParkedOutlook outlook) {
         EntityRef entity = parked.entity();
-        String[] target = {
-            "child", child, "scope", "entity", "tenant", entity.tenant(), "type", entity.type(), "id", entity.id()
-        };
+        String[] target = ParkedActions.target(child, entity);
+        String label = (outlook.nextRetryAt().isPresent() ? "Retry now" : "Requeue")
+                + (outlook.warning().isEmpty() ? "" : "…");
         return new Model()
                 .with("key", entity.toString())
                 .with("id", entity.id())
@@ -215,7 +235,8 @@ final class ChildPage {
                 .with("cause", parked.cause().lines().findFirst().orElse(""))
                 .with("fullCause", parked.cause())
                 .with("at", Formats.time(parked.parkedAt()))
-                .with("requeue", exchange.button("Requeue", "requeue", target))
+                .with("next", outlook.describe())
+                .with("requeue", exchange.button(label, "requeue", target))
                 .with(
                         "discard",
                         exchange.button(

@@ -6,7 +6,9 @@ import dev.fanout.EntityRef;
 import dev.fanout.internal.bridge.EngineAccess;
 import dev.fanout.internal.bridge.ParkedOperations.ParkedReview;
 import java.time.Instant;
+import java.util.List;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Turns the parameters of a POST about parked entities into an {@link Action}. Changes nothing itself. */
@@ -33,9 +35,41 @@ final class ParkedActions {
         entity = scope.equals("entity") ? exchange.entity() : null;
     }
 
+    static String[] target(String child, EntityRef entity) {
+        return new String[] {
+            "child", child, "scope", "entity", "tenant", entity.tenant(), "type", entity.type(), "id", entity.id()
+        };
+    }
+
+    /** Returns the button that ends the wait of a failing event; null if the console is read-only or nothing would execute it. */
+    static @Nullable Model retryButton(Exchange exchange, String child, EntityRef entity) {
+        return exchange.button("Retry now", "retry", target(child, entity));
+    }
+
+    Action retry() {
+        EntityRef failing = exchange.entity();
+        return action(attemptConfirmation(), Result.RETRY_REQUESTED, () -> {
+            children.retryNow(child, failing);
+            return 1L;
+        });
+    }
+
+    /** Returns the question before a call that may use up an attempt, or null if it cannot. */
+    private @Nullable Page attemptConfirmation() {
+        String warning = EngineAccess.of(children).requeueWarning(child, entity);
+        if (warning.isEmpty()) {
+            return null;
+        }
+        String subject = entity != null
+                ? entity.toString()
+                : cause != null ? "the entities of this cause" : "all parked entities";
+        return confirmation(
+                "Retry " + subject + " now?", warning, "Retry now", List.of(), "until", exchange.optional("until"));
+    }
+
     Action requeue() {
         Instant until = exchange.until();
-        return action(null, Result.REQUEUED, () -> {
+        return action(attemptConfirmation(), Result.REQUEUED, () -> {
             if (entity != null) {
                 return children.requeue(child, entity) ? 1L : 0L;
             } else if (until != null) {
@@ -74,43 +108,33 @@ final class ParkedActions {
     }
 
     private Page confirmation(ParkedReview review) {
-        String owners = entity != null
-                ? "the entity " + entity
-                : Formats.entities(review.entities()) + (cause == null ? "" : " with a cause like the one below");
         String warning = "This discards " + Formats.count(review.events(), "parked event", "parked events") + " of "
-                + owners + ". The child " + child + " will not receive them unless you rebuild it."
-                + " Nothing that is parked from now on is discarded.";
-        String url = exchange.url(
-                "/actions/" + name,
-                "child",
-                child,
-                "scope",
-                exchange.optional("scope"),
-                "cause",
-                exchange.optional("cause"),
-                "tenant",
-                exchange.optional("tenant"),
-                "type",
-                exchange.optional("type"),
-                "id",
-                exchange.optional("id"),
+                + (entity != null ? "the entity " + entity : Formats.entities(review.entities())) + ". " + child
+                + " will not receive them unless you rebuild it. Nothing that is parked from now on is discarded."
+                + " It covers these messages:";
+        return confirmation(
+                "Discard parked events of " + child + "?",
+                warning,
+                "Discard",
+                review.messages(),
                 "review",
                 review.token());
-        Model model = new Model()
-                .with("warning", warning)
-                .with("label", "Discard")
-                .with("example", cause == null ? "" : example(cause))
-                .with("rebuild", false)
-                .with("url", url)
-                .with("back", exchange.childUrl(child));
-        return new Page("confirm", "Discard parked events of " + child + "?", 0, model);
     }
 
-    private String example(String key) {
-        return EngineAccess.of(children).parkedPage(child, key, "", 1).entities().stream()
-                .map(parked -> parked.cause())
-                .findFirst()
-                .orElse("");
+    /** The form repeats the request's selection, and adds the parameter that bounds it. */
+    private Page confirmation(
+            String question, String warning, String label, List<String> messages, String bound, String value) {
+        Stream<String> selection = Stream.of("child", "scope", "cause", "tenant", "type", "id")
+                .flatMap(parameter -> Stream.of(parameter, exchange.optional(parameter)));
+        String[] query = Stream.concat(selection, Stream.of(bound, value)).toArray(String[]::new);
+        Model model = new Model()
+                .with("warning", warning)
+                .with("label", label)
+                .with("example", String.join("\n", messages))
+                .with("rebuild", false)
+                .with("url", exchange.url("/actions/" + name, query))
+                .with("back", exchange.childUrl(child));
+        return new Page("confirm", question, 0, model);
     }
 
     private Action action(@Nullable Page confirmation, Result result, Supplier<Long> change) {

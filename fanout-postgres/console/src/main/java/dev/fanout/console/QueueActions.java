@@ -12,25 +12,12 @@ record QueueActions(String name, Exchange exchange, String child) {
     Action parse() {
         Queue queue = exchange.fanout().queue(child);
         Instant until = exchange.until();
-        if (name.equals("requeue-all-dead")) {
-            return new Action(
-                    name,
-                    "child=" + Action.quoted(child),
-                    null,
-                    exchange.url("/queues", "name", child),
-                    Result.ITEMS_REQUEUED,
-                    () -> until == null ? queue.requeueAll() : queue.requeueAllUntil(until));
-        }
         String tenant = exchange.tenant();
         String id = exchange.required("instance");
         return switch (name) {
             case "pause-instance" -> action(Result.INSTANCE_PAUSED, () -> queue.pause(tenant, id) ? 1L : 0L);
             case "resume-instance" -> action(Result.INSTANCE_RESUMED, () -> queue.resume(tenant, id) ? 1L : 0L);
             case "retry-instance" -> action(Result.RETRYING, () -> queue.retryNow(tenant, id));
-            case "requeue-dead" ->
-                action(
-                        Result.ITEMS_REQUEUED,
-                        () -> until == null ? queue.requeue(tenant, id) : queue.requeueUntil(tenant, id, until));
             default ->
                 action(Result.REQUEUED, () -> {
                     ParkedEntities parked = queue.parked(tenant, id);

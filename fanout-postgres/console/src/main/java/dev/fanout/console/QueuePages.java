@@ -3,10 +3,11 @@ package dev.fanout.console;
 
 import dev.fanout.Children;
 import dev.fanout.EntityRef;
-import dev.fanout.Event;
 import dev.fanout.Inspector;
 import dev.fanout.ParkedEntity;
 import dev.fanout.Queue;
+import dev.fanout.internal.bridge.EngineAccess;
+import dev.fanout.internal.bridge.ParkedOutlook;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -14,6 +15,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -44,7 +46,6 @@ final class QueuePages {
                 : List.of(queue(exchange, snapshot));
         String search = exchange.optional("tenant").strip();
         Model model = new Model()
-                .with("until", exchange.readUntil())
                 .with("onlyQueue", exchange.optional("name"))
                 .with("search", search)
                 .with("allTenantsUrl", exchange.url("/queues", "name", exchange.optional("name")))
@@ -91,7 +92,7 @@ final class QueuePages {
             }
         }
         // "Requeue all" covers every tenant, so it must not appear above the results of a search.
-        List<Queue.Dead> dead = after.isEmpty() && search.isEmpty() ? queue.allDead(ROWS + 1) : List.of();
+        Model dead = after.isEmpty() && search.isEmpty() ? new DeadItemTables(exchange, name, "", "").model() : null;
         return new Model()
                 .with("name", name)
                 .with("childUrl", exchange.childUrl(name))
@@ -122,14 +123,7 @@ final class QueuePages {
                                 .map(status -> status(exchange, name, status))
                                 .toList())
                 .with("statusesCutAt", statuses.size() > ROWS ? ROWS : 0)
-                .withList(
-                        "allDead",
-                        dead.stream()
-                                .limit(ROWS)
-                                .map(item -> summary(exchange, name, item))
-                                .toList())
-                .with("allDeadCutAt", dead.size() > ROWS ? ROWS : 0)
-                .with("requeueAll", exchange.bulkButton("Requeue all", "requeue-all-dead", "child", name))
+                .with("deadItems", dead)
                 .with("cutAt", rows.size() > ROWS ? ROWS : 0)
                 .with("readLimit", incomplete ? (long) INSTANCES_READ : 0)
                 .with("paged", !page.next().isEmpty() || !after.isEmpty())
@@ -167,11 +161,20 @@ final class QueuePages {
                                 : exchange.button("Pause", "pause-instance", target));
     }
 
-    private static Model summary(Exchange exchange, String queue, Queue.Dead dead) {
-        return named(exchange, queue, dead.item().tenant(), dead.item().instance())
-                .with("entity", exchange.entityLink(dead.item().event().entity()))
-                .with("cause", dead.cause().lines().findFirst().orElse(""))
-                .with("at", Formats.time(dead.diedAt()));
+    /** Returns the values of the template {@code queue-depth}. */
+    static Optional<Model> depth(Exchange exchange, String queue) {
+        String url = exchange.url("/queues", "name", queue);
+        return exchange.fanout().inspect().queues().stream()
+                .filter(statistics -> statistics.queue().equals(queue))
+                .findFirst()
+                .map(statistics -> new Model()
+                        .with("items", statistics.items())
+                        .with("age", statistics.age())
+                        .with("dead", statistics.dead())
+                        .with("unclaimed", statistics.unclaimed().isZero() ? "–" : statistics.unclaimed())
+                        .with("truncated", statistics.truncated())
+                        .with("instancesUrl", url)
+                        .with("deadUrl", url + "#dead-" + queue));
     }
 
     private static Model named(Exchange exchange, String queue, String tenant, String instance) {
@@ -203,9 +206,11 @@ final class QueuePages {
                         "requeue",
                         depth.dead() == 0
                                 ? null
-                                : exchange.bulkButton(
-                                        "Requeue dead",
+                                : exchange.button(
+                                        "Requeue dead…",
                                         "requeue-dead",
+                                        "scope",
+                                        "all",
                                         "child",
                                         queue,
                                         "tenant",
@@ -227,8 +232,9 @@ final class QueuePages {
                     "The queue " + name + " has no instance \"" + id + "\" in the tenant \"" + tenant + "\".");
         }
         String until = exchange.readUntil();
-        List<Queue.Dead> dead = queue.dead(tenant, id, ROWS + 1);
         List<ParkedEntity> parked = queue.parked(tenant, id).list(ROWS + 1);
+        Function<ParkedEntity, ParkedOutlook> outlooks =
+                EngineAccess.of(exchange.fanout().children()).outlooksOf(name, id, parked);
         String[] target = {"child", name, "tenant", tenant, "instance", id};
         Model model = new Model()
                 .with("name", name)
@@ -242,37 +248,24 @@ final class QueuePages {
                         queue.status(tenant, id).stream()
                                 .map(status -> status(exchange, name, status))
                                 .toList())
-                .with("payloadsShown", exchange.showPayloads())
-                .withList(
-                        "dead",
-                        dead.stream()
-                                .limit(ROWS)
-                                .map(item -> dead(exchange, item))
-                                .toList())
-                .with("deadCutAt", dead.size() > ROWS ? ROWS : 0)
-                .with("requeueDead", exchange.bulkButton("Requeue all", "requeue-dead", target))
+                .with("depth", EngineAccess.of(queue).depth(tenant, id).map(QueuePages::describe))
+                .with("deadItems", new DeadItemTables(exchange, name, tenant, id).model())
                 .withList(
                         "parked",
                         parked.stream()
                                 .limit(ROWS)
-                                .map(entity -> parked(exchange, entity))
+                                .map(entity -> parked(exchange, entity)
+                                        .with("next", outlooks.apply(entity).describe()))
                                 .toList())
                 .with("parkedCutAt", parked.size() > ROWS ? ROWS : 0)
                 .with("requeueParked", exchange.bulkButton("Requeue all", "requeue-parked", target));
         return new Page("queue", name + " " + id, REFRESH_SECONDS, model);
     }
 
-    private static Model dead(Exchange exchange, Queue.Dead dead) {
-        Event event = dead.item().event();
-        return new Model()
-                .with("key", event.id().toString())
-                .with("entity", exchange.entityLink(event.entity()))
-                .with("eventType", event.type())
-                .with("version", event.version())
-                .with("cause", dead.cause().lines().findFirst().orElse(""))
-                .with("chain", dead.cause().contains("\n") ? dead.cause() : "")
-                .with("at", Formats.time(dead.diedAt()))
-                .with("payload", exchange.payload(event));
+    private static String describe(Queue.Depth depth) {
+        return "Depth " + Formats.number(depth.items())
+                + (depth.items() == 0 ? "" : ", the oldest " + Formats.duration(depth.age())) + " · "
+                + Formats.number(depth.dead()) + " dead";
     }
 
     private static Model parked(Exchange exchange, ParkedEntity parked) {

@@ -6,7 +6,9 @@ enum Result {
     REQUEUED("Requested redelivery for %s. The node that runs the child executes the request."),
     DISCARDED("Requested discarding the parked events of %s. The node that runs the child executes the request."),
     EVENT_DISCARDED("Discarded the event. The child continues with the later events of its entity."),
+    RETRY_REQUESTED("Requested the retry. The node that runs the handler executes the request."),
     ITEMS_REQUEUED("Requeued %s."),
+    ITEMS_DISCARDED("Discarded %s."),
     PAUSED("Paused the child."),
     RESUMED("Resumed the child."),
     INSTANCE_PAUSED("Paused the instance."),
@@ -37,7 +39,7 @@ enum Result {
                 long count = Long.parseLong(digits);
                 return result.text.replace(
                         "%s",
-                        result == ITEMS_REQUEUED
+                        result == ITEMS_REQUEUED || result == ITEMS_DISCARDED
                                 ? Formats.count(count, "dead item", "dead items")
                                 : Formats.entities(count));
             }

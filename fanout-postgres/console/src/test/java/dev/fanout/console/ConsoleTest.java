@@ -225,7 +225,8 @@ class ConsoleTest {
                 "cancel-rebuild",
                 "force-switch",
                 "requeue-dead",
-                "requeue-all-dead",
+                "discard-dead",
+                "retry",
                 "pause-instance",
                 "resume-instance",
                 "retry-instance",
@@ -366,7 +367,8 @@ class ConsoleTest {
         String url = queues.find("href=\"([^\"]*/queue\\?[^\"]+)\"");
         assertThat(reader.page(url)).contains("cause " + ESCAPED).doesNotContain("secret", "<img src=x");
         assertThat(writer.page(url)).contains("secret");
-        assertThat(writer.follow(writer.submit(writer.get(url), "/requeue-dead")))
+        assertThat(writer.follow(writer.submit(
+                        writer.submit(writer.get(url), "/requeue-dead"), "/requeue-dead", "confirmed", "yes")))
                 .contains("Requeued 1 dead item.", "No dead items");
 
         assertThat(reader.page("/queues")).contains("Failing and paused instances of hooks", "cause " + ESCAPED);
@@ -378,7 +380,8 @@ class ConsoleTest {
         assertThat(writer.follow(writer.submit(writer.get("/queues"), "/resume-instance")))
                 .contains("Resumed the instance.");
         queue.fail(queue.claim(1, Duration.ofMinutes(1)), "again");
-        assertThat(writer.follow(writer.submit(writer.get("/queues"), "/requeue-all-dead")))
+        assertThat(writer.follow(writer.submit(
+                        writer.submit(writer.get("/queues"), "/requeue-dead"), "/requeue-dead", "confirmed", "yes")))
                 .contains("Requeued 1 dead item.");
     }
 

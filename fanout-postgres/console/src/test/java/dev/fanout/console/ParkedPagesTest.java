@@ -217,15 +217,20 @@ class ParkedPagesTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"/queues?name=dying", "/queue?name=dying&instance=a"})
-    void requeue_dead_leaves_an_item_that_the_page_did_not_show(String url) throws Exception {
+    void requeue_dead_leaves_an_item_that_the_question_did_not_count(String url) throws Exception {
         Queue queue = node.queue("dying");
         queue.remove("a");
         queue.register(InstanceSpec.of("a"));
         fail(queue, "seen");
-        Browser.Reply page = browser.get(url);
+        Browser.Reply question = browser.submit(browser.get(url), "/requeue-dead");
         fail(queue, "unseen");
 
-        assertThat(browser.follow(browser.submit(page, "/requeue-dead"))).contains("Requeued 1 dead item.");
+        assertThat(browser.submit(browser.get(url), "/requeue-dead", "confirmed", "yes")
+                        .status())
+                .as("a confirmation without a question")
+                .isEqualTo(409);
+        assertThat(browser.follow(browser.submit(question, "/requeue-dead", "confirmed", "yes")))
+                .contains("Requeued 1 dead item.");
         assertThat(queue.dead("a", 9))
                 .extracting(dead -> dead.item().event().entity().id())
                 .containsExactly("unseen");

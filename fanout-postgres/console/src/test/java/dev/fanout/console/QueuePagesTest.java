@@ -119,10 +119,10 @@ class QueuePagesTest {
 
     @Test
     void a_search_offers_no_button_that_changes_other_tenants() {
-        assertThat(browser.page("/queues?name=hooks")).contains("/requeue-all-dead");
+        assertThat(browser.page("/queues?name=hooks")).contains("/requeue-dead?child=hooks&amp;scope=all");
         assertThat(browser.page("/queues?name=hooks&tenant=gone"))
                 .contains("/requeue-dead")
-                .doesNotContain("/requeue-all-dead");
+                .doesNotContain("/requeue-dead?child=hooks&amp;scope=");
     }
 
     @Test
