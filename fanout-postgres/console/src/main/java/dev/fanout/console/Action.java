@@ -14,7 +14,7 @@ import org.slf4j.LoggerFactory;
  * @param name the action's name in the URL and the audit log
  * @param target describes what changes, for the audit log
  * @param confirmation the page that the operator must confirm first; null if the change is not destructive
- * @param returnUrl the page that shows the result; it has a query
+ * @param returnUrl the page that shows the result unless the form names its {@link Exchange#origin}
  * @param result the result if the change applied to anything
  * @param change makes the change, and returns the number of entities, items or children that it applied to
  */
@@ -29,7 +29,8 @@ record Action(
     private static final Logger AUDIT = LoggerFactory.getLogger("dev.fanout.console.audit");
 
     /** Makes and logs the change, and returns the URL to redirect to. */
-    String execute(@Nullable String user) {
+    String execute(Exchange exchange) {
+        String user = exchange.request().user();
         String entry = "user=" + (user == null ? "-" : quoted(user)) + " action=" + name + " " + target;
         long count;
         try {
@@ -40,7 +41,9 @@ record Action(
             throw e;
         }
         AUDIT.info("{} count={}", entry, count);
-        return returnUrl + "&done=" + (count == 0 ? Result.UNCHANGED : result) + "&count=" + count;
+        String url = exchange.originUrl(returnUrl);
+        return url + (url.contains("?") ? "&" : "?") + "done=" + (count == 0 ? Result.UNCHANGED : result) + "&count="
+                + count;
     }
 
     /** Returns the log's fields for an entity, after a space. */

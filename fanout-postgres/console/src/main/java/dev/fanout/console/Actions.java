@@ -65,9 +65,11 @@ final class Actions {
         return snapshot.child(exchange.required("child")).name();
     }
 
-    /** Returns the button that gives up one event, or null in a read-only console. */
+    /** Returns the button that gives up one event, or null in a read-only console or if no node would answer. */
     static @Nullable Model discardEventButton(Exchange exchange, String child, EntityRef entity, long version) {
-        return exchange.button("Discard version " + version + "…", "discard-event", target(child, entity, version));
+        return exchange.isRunning(child)
+                ? exchange.button("Discard version " + version + "…", "discard-event", target(child, entity, version))
+                : null;
     }
 
     private static String[] target(String child, EntityRef entity, long version) {

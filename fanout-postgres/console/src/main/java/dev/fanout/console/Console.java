@@ -4,6 +4,7 @@ package dev.fanout.console;
 import dev.fanout.Fanout;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -45,7 +46,7 @@ public final class Console {
      */
     public Response handle(Request request) {
         Objects.requireNonNull(request, "request");
-        return router.route(new Exchange(fanout, writable, showPayloads, request, new Csrf(request)));
+        return router.route(new Exchange(fanout, writable, showPayloads, request, new Csrf(request), Set.of()));
     }
 
     /** Configures a {@link Console}. */

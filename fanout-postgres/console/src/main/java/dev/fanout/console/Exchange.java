@@ -10,15 +10,65 @@ import java.net.URLEncoder;
 import java.time.Instant;
 import java.time.format.DateTimeParseException;
 import java.util.List;
+import java.util.Set;
 import java.util.StringJoiner;
 import java.util.TreeMap;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** One request with the console's configuration: reads its parameters, and builds its links and buttons. */
-record Exchange(Fanout<?> fanout, boolean writable, boolean showPayloads, Console.Request request, Csrf csrf) {
+/**
+ * One request with the console's configuration: reads its parameters, and builds its links and buttons.
+ *
+ * @param stopped the children that are paused, or that no node declares
+ */
+record Exchange(
+        Fanout<?> fanout,
+        boolean writable,
+        boolean showPayloads,
+        Console.Request request,
+        Csrf csrf,
+        Set<String> stopped) {
 
     private static final int MAX_PAYLOAD_CHARS = 10_000;
+
+    /** Matches a page of the console with its encoded query, and no address that leads elsewhere. */
+    private static final Pattern PAGE = Pattern.compile("/[a-z]*(\\?[\\w%&=.*+-]+)?");
+
+    Exchange with(Snapshot snapshot) {
+        return new Exchange(fanout, writable, showPayloads, request, csrf, snapshot.stopped());
+    }
+
+    /** Returns whether a node can answer a request for this child. */
+    boolean isRunning(String child) {
+        return !stopped.contains(child);
+    }
+
+    boolean posted() {
+        return request.method().equals("POST");
+    }
+
+    /**
+     * Returns the page and search to which an action returns, below the base path. For a POST, that is the page which its
+     * form names, or an empty string.
+     */
+    String origin() {
+        if (posted()) {
+            return PAGE.matcher(optional("return")).matches() ? optional("return") : "";
+        }
+        return request.path()
+                + query(new TreeMap<>(request.parameters())
+                        .entrySet().stream()
+                                .filter(parameter -> !Set.of("done", "count").contains(parameter.getKey()))
+                                .flatMap(parameter -> Stream.of(parameter.getKey(), parameter.getValue()))
+                                .toArray(String[]::new));
+    }
+
+    /** Returns the URL of the {@link #origin}, or the given one if there is none. */
+    String originUrl(String fallback) {
+        return origin().isEmpty() ? fallback : request.basePath() + origin();
+    }
 
     /** Returns a parameter, or an empty string if it is absent. */
     String optional(String name) {
@@ -73,13 +123,17 @@ record Exchange(Fanout<?> fanout, boolean writable, boolean showPayloads, Consol
 
     /** Returns a URL below the base path. The query alternates names and values; empty values are omitted. */
     String url(String path, String... query) {
+        return request.basePath() + path + query(query);
+    }
+
+    private static String query(String... query) {
         StringJoiner url = new StringJoiner("&", "?", "").setEmptyValue("");
         for (int i = 0; i < query.length; i += 2) {
             if (!query[i + 1].isEmpty()) {
-                url.add(query[i] + "=" + URLEncoder.encode(query[i + 1], UTF_8));
+                url.add(URLEncoder.encode(query[i], UTF_8) + "=" + URLEncoder.encode(query[i + 1], UTF_8));
             }
         }
-        return request.basePath() + path + url;
+        return url.toString();
     }
 
     String documentsUrl(String definition) {

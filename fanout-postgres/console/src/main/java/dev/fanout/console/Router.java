@@ -62,9 +62,9 @@ final class Router {
         } catch (Refusal refusal) {
             return error(exchange, refusal);
         } catch (StoreUnavailableException e) {
-            boolean posted = exchange.request().method().equals("POST");
-            Model model = new Model().with("cause", e.getMessage()).with("posted", posted);
-            return page(exchange, 503, new Page("unreachable", "Database unreachable", posted ? 0 : 2, model));
+            Model model = new Model().with("cause", e.getMessage());
+            return page(
+                    exchange, 503, new Page("unreachable", "Database unreachable", exchange.posted() ? 0 : 2, model));
         } catch (UnknownChildException e) {
             return error(exchange, Refusal.notFound(e.getMessage()));
         } catch (IllegalArgumentException e) {
@@ -97,11 +97,11 @@ final class Router {
             throw Refusal.notFound("The console has no page at this address.");
         }
         Snapshot snapshot = snapshot(exchange);
-        return page(exchange, 200, workers.read(PAGE_DEADLINE, () -> view.show(exchange, snapshot)));
+        return page(exchange, 200, workers.read(PAGE_DEADLINE, () -> view.show(exchange.with(snapshot), snapshot)));
     }
 
     private Console.Response act(Exchange exchange) {
-        if (!exchange.request().method().equals("POST")) {
+        if (!exchange.posted()) {
             throw new Refusal(405, "Method not allowed", "This address accepts only POST. Use the console's buttons.");
         }
         if (!exchange.writable()) {
@@ -111,13 +111,13 @@ final class Router {
         exchange.csrf().check();
         String name = exchange.request().path().substring(ACTIONS.length());
         Snapshot snapshot = snapshot(exchange);
-        Action action = workers.read(PAGE_DEADLINE, () -> Actions.parse(name, exchange, snapshot));
+        Action action = workers.read(PAGE_DEADLINE, () -> Actions.parse(name, exchange.with(snapshot), snapshot));
         Page confirmation = action.confirmation();
         if (confirmation != null && !exchange.confirmed()) {
+            confirmation.model().with("back", exchange.originUrl(action.returnUrl()));
             return page(exchange, 200, confirmation);
         }
-        String location = workers.write(
-                PAGE_DEADLINE, () -> action.execute(exchange.request().user()));
+        String location = workers.write(PAGE_DEADLINE, () -> action.execute(exchange));
         return response(303, Map.of("Location", location), new byte[0]);
     }
 

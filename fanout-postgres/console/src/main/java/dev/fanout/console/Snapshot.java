@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.console;
 
+import dev.fanout.Children;
 import dev.fanout.Fanout;
 import dev.fanout.Inspector;
 import dev.fanout.Status;
@@ -8,6 +9,7 @@ import dev.fanout.internal.bridge.EngineAccess;
 import dev.fanout.internal.problem.ProblemTree;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.Collectors;
 
 /** The topology, status and problems that every page starts from, joined by child. */
@@ -37,6 +39,16 @@ record Snapshot(
         return problems.stream()
                 .filter(problem -> problem.subject().equals(subject))
                 .toList();
+    }
+
+    /** Returns the children that are paused, or that no node declares. */
+    Set<String> stopped() {
+        return children.stream()
+                .filter(child -> child.is(Children.State.PAUSED)
+                        || topology.nodes().stream()
+                                .noneMatch(node -> node.children().contains(ChildSummary.declaredName(child.name()))))
+                .map(ChildSummary::name)
+                .collect(Collectors.toSet());
     }
 
     ChildSummary child(String name) {

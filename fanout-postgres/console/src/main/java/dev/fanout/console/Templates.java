@@ -42,6 +42,9 @@ final class Templates {
                 .with("base", exchange.url(""))
                 .with("writable", exchange.writable())
                 .with("tokens", exchange.tokenFields())
+                .with("posted", exchange.posted())
+                .with("origin", exchange.origin())
+                .with("originUrl", exchange.originUrl(exchange.url("/")))
                 .with("pageTitle", page.title())
                 .with("refresh", page.refreshSeconds())
                 .with(

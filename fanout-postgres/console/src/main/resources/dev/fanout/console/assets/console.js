@@ -15,6 +15,9 @@
     url.searchParams.delete("count");
     history.replaceState(null, "", url);
   }
+  // A confirmation or a refusal answers a POST, which a browser cannot load again. Its entry in the history
+  // therefore becomes a GET of the page that the action came from.
+  if (document.body.dataset.origin) history.replaceState(null, "", document.body.dataset.origin);
   if (!interval) return;
 
   const keyOf = (node) => (node.nodeType === Node.ELEMENT_NODE && (node.id || node.dataset.key)) || "";
