@@ -124,6 +124,12 @@ public final class DefaultInspector implements Inspector, Diagnostics, DeliveryT
         return engine.requireOpen().attachments().settings(child);
     }
 
+    @Override
+    public boolean hasGenerations(String child) {
+        return engine.requireOpen().leases().survey().nodes().stream()
+                .anyMatch(node -> Announcements.canRun(node, Announcements.generation(child, 1)));
+    }
+
     private static NodeStatus nodeStatus(Leases.Node stored, Survey survey, @Nullable Integer version) {
         return new NodeStatus(
                 stored.no(),

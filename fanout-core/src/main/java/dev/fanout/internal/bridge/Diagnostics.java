@@ -29,6 +29,9 @@ public interface Diagnostics {
      */
     List<String> tables(String child);
 
+    /** Returns whether a node can write a second generation of a handler's store, as a blue/green rebuild or a drill does. */
+    boolean hasGenerations(String child);
+
     /**
      * Reads whether a child's rebuild has switched, and is dropping the former generation.
      *

@@ -5,6 +5,7 @@ import dev.fanout.Children;
 import dev.fanout.EntityRef;
 import dev.fanout.Rebuild;
 import dev.fanout.Rebuilds;
+import dev.fanout.StartRefusedException;
 import dev.fanout.internal.bridge.EngineAccess;
 import dev.fanout.internal.problem.DiscardRefusals;
 import java.time.Duration;
@@ -134,11 +135,37 @@ final class Actions {
                 "Rebuild " + child + "?",
                 "A node that runs this handler delivers the whole history to it again.",
                 "Rebuild");
-        confirmation.model().with("tables", String.join(", ", tables));
+        confirmation.model()
+                .with("tables", String.join(", ", tables))
+                .with("generations", EngineAccess.of(exchange.fanout().inspect()).hasGenerations(child));
         return onChild(" options=" + options, confirmation, Result.REBUILDING, () -> {
-            exchange.fanout().rebuilds().request(child, REBUILD_TIMEOUT, options.toArray(Rebuilds.Option[]::new));
+            try {
+                exchange.fanout().rebuilds().request(child, REBUILD_TIMEOUT, options.toArray(Rebuilds.Option[]::new));
+            } catch (StartRefusedException refused) {
+                throw new Refusal(409, "The rebuild was refused", inTheFormsWords(String.valueOf(refused.getMessage())));
+            }
             return 1L;
         });
+    }
+
+    /** Replaces the Java constants in a node's message with the labels of the form. */
+    private static String inTheFormsWords(String message) {
+        String text = message.replaceFirst("^child ", "The handler ")
+                .replaceAll("\\bpass (?=[A-Z_]{5,}\\b)", "select ")
+                .replace(REBUILD_TIMEOUT.toString(), Formats.duration(REBUILD_TIMEOUT))
+                .replace(", or allow more time", "");
+        for (Rebuilds.Option option : Rebuilds.Option.values()) {
+            String label = switch (option) {
+                case IN_PLACE -> "In place";
+                case BESIDE -> "Blue/green";
+                case DRILL -> "Drill";
+                case SIDE_EFFECTS -> "Repeat side effects";
+                case INCOMPLETE -> "Accept pruned history";
+                case FORCE -> "Force";
+            };
+            text = text.replaceAll("(?<= )" + option.name() + "\\b", '"' + label + '"');
+        }
+        return text;
     }
 
     private Action cancelRebuild() {

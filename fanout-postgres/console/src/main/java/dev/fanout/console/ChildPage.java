@@ -7,18 +7,15 @@ import dev.fanout.Inspector;
 import dev.fanout.ParkedEntity;
 import dev.fanout.Rate;
 import dev.fanout.RateLimits;
-import dev.fanout.Rebuild;
 import dev.fanout.Status;
 import dev.fanout.internal.bridge.DeliveryTrace;
 import dev.fanout.internal.bridge.EngineAccess;
 import dev.fanout.internal.bridge.ParkedOperations.ParkedPage;
 import dev.fanout.internal.bridge.ParkedOutlook;
-import dev.fanout.internal.problem.RebuildProblems;
 import dev.fanout.internal.store.FailureFacts;
 import dev.fanout.internal.store.ParkedCause;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -45,7 +42,6 @@ final class ChildPage {
     }
 
     private Page page(Snapshot snapshot) {
-        Status status = snapshot.status();
         List<Status.Problem> problems = snapshot.problemsOf(name);
         boolean attached = !child.is(Children.State.DETACHED);
         Children.Child stored = child.child().stored();
@@ -73,7 +69,6 @@ final class ChildPage {
                 .with("rawLag", Long.toString(child.lag()))
                 .with("age", child.age())
                 .with("applied", child.sum(Status.Child::applied))
-                .with("rawApplied", Long.toString(child.sum(Status.Child::applied)))
                 .with("parked", child.parked())
                 .with("discarded", child.sum(Status.Child::discarded))
                 .with("owners", child.owners())
@@ -95,7 +90,7 @@ final class ChildPage {
             model.with("depth", child.child().kind() == Inspector.Kind.QUEUE ? QueuePages.depth(exchange, name) : null);
             addRateLimits(model);
             addParked(model);
-            addRebuild(model, status);
+            RebuildCard.add(model, exchange, snapshot, child);
         }
         return new Page("child", name, 2, model);
     }
@@ -244,57 +239,6 @@ final class ChildPage {
                                 "discard",
                                 target))
                 .with("discardEvent", Actions.discardEventButton(exchange, child, entity, parked.version()));
-    }
-
-    private void addRebuild(Model model, Status status) {
-        String declared = ChildSummary.declaredName(name);
-        Optional<Rebuild> latest = exchange.fanout().rebuilds().latest(declared);
-        boolean running = latest.isPresent() && !latest.get().state().isOver();
-        boolean blocked = status.problems().stream()
-                .anyMatch(problem -> problem.kind().equals("switch_blocked")
-                        && problem.subject().equals(declared)
-                        && RebuildProblems.isForcible(problem.cause()));
-        model.with("rebuild", latest.map(ChildPage::rebuild))
-                .with(
-                        "forceButton",
-                        blocked ? exchange.button("Force switch…", "force-switch", "child", declared) : null)
-                .with(
-                        "rebuildButton",
-                        running
-                                ? exchange.button("Cancel rebuild…", "cancel-rebuild", "child", declared)
-                                : exchange.button("Rebuild…", "rebuild", "child", declared));
-    }
-
-    private static Model rebuild(Rebuild rebuild) {
-        Badge badge = switch (rebuild.state()) {
-            case DONE -> Badge.ok("Done");
-            case CANCELLED -> Badge.idle("Cancelled");
-            default -> Badge.info(Formats.label(rebuild.state()));
-        };
-        long total = rebuild.progress().total();
-        boolean over = rebuild.state().isOver();
-        return new Model()
-                .with("badge", badge.model())
-                .with("form", rebuild.form() == Rebuild.Form.BESIDE ? "Blue/green" : Formats.label(rebuild.form()))
-                .with(
-                        "percent",
-                        rebuild.state() == Rebuild.State.DONE ? 100 : 100 * rebuild.examined() / Math.max(1, total))
-                .with("examined", rebuild.examined())
-                .with("total", total)
-                .with("applied", rebuild.applied())
-                .with("ignoredAppends", Optional.of(rebuild.ignoredAppends()).filter(count -> count > 0))
-                .withList(
-                        "tables",
-                        rebuild.tables().stream()
-                                .map(table -> new Model()
-                                        .with("name", table.name())
-                                        .with("replaced", rebuild.state() == Rebuild.State.DONE)
-                                        .with("liveRows", table.liveRows())
-                                        .with("copyRows", table.copyRows()))
-                                .toList())
-                .with("remaining", rebuild.progress().remaining().filter(time -> !over && !time.isZero()))
-                .with("ended", rebuild.ended().map(Formats::time))
-                .with("cause", rebuild.cause());
     }
 
     private void addRateLimits(Model model) {

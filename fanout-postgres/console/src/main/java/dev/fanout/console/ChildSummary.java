@@ -40,7 +40,7 @@ record ChildSummary(Inspector.Child child, List<Status.Child> partitions) {
         return switch (child.kind()) {
             case QUEUE -> "queue";
             case STREAM -> "child stream";
-            case PROJECTION, TRANSACTIONAL -> "projection";
+            case PROJECTION, TRANSACTIONAL -> "handler";
         };
     }
 

@@ -3,8 +3,12 @@ package dev.fanout.console;
 
 import dev.fanout.FanoutException;
 import dev.fanout.Inspector;
+import dev.fanout.ParkedEntity;
+import dev.fanout.Rebuild;
 import dev.fanout.Status;
+import dev.fanout.UnknownChildException;
 import dev.fanout.internal.bridge.EngineAccess;
+import dev.fanout.internal.problem.ProblemKind;
 import dev.fanout.internal.store.TableSize;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -12,14 +16,19 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /** The start page: problems, totals, plots, and the tree of streams and children. */
 final class OverviewPage {
 
     private static final int PROBLEMS_SHOWN = 6;
+
+    /** The number of problems that name a parked entity. Each costs a query. */
+    private static final int MAX_PARKED_QUERIES = 20;
 
     /** The stylesheet's deepest indentation. */
     private static final int MAX_DEPTH = 6;
@@ -28,6 +37,8 @@ final class OverviewPage {
     private final Snapshot snapshot;
     private final Map<String, Inspector.Stream> unlisted = new LinkedHashMap<>();
     private final List<Model> rows = new ArrayList<>();
+    private final List<Model> rebuilds = new ArrayList<>();
+    private int parkedQueries;
 
     private OverviewPage(Exchange exchange, Snapshot snapshot) {
         this.exchange = exchange;
@@ -40,7 +51,7 @@ final class OverviewPage {
 
     private Page page() {
         List<Model> problems = snapshot.groups().stream()
-                .map(group -> Problems.linked(exchange, group))
+                .map(group -> Problems.linked(exchange, group).with("longestParked", longestParked(group.cause())))
                 .toList();
         int shown = Math.min(problems.size(), PROBLEMS_SHOWN);
         buildTree();
@@ -77,9 +88,28 @@ final class OverviewPage {
                         Formats.count(snapshot.topology().streams().size(), "stream", "streams") + ", "
                                 + Formats.count(children.size(), "child", "children"))
                 .withList("audits", AuditPages.rows(exchange, snapshot))
+                .withList("rebuilds", rebuilds)
                 .withList("rows", rows);
         addTableSizes(model);
         return new Page("overview", problems.isEmpty() ? "Overview" : "(" + problems.size() + ") Overview", 2, model);
+    }
+
+    /** Returns the entity that a problem of parked events is about, or the first of several. Null for any other problem. */
+    private @Nullable Model longestParked(Status.Problem problem) {
+        if (!ProblemKind.PARKED_EVENTS.is(problem) || parkedQueries++ >= MAX_PARKED_QUERIES) {
+            return null;
+        }
+        try {
+            List<ParkedEntity> parked = exchange.fanout().children().parked(problem.subject(), 2);
+            return parked.isEmpty()
+                    ? null
+                    : new Model()
+                            .with("entity", exchange.entityLink(parked.get(0).entity()))
+                            .with("version", parked.get(0).version())
+                            .with("others", parked.size() > 1);
+        } catch (UnknownChildException detachedSinceTheSnapshot) {
+            return null;
+        }
     }
 
     /** Lists each stream once: at the top level, or below the first child that publishes to it. */
@@ -109,6 +139,9 @@ final class OverviewPage {
                 .with("lane", depth == 0 ? "lane " + stream.lane() : "")
                 .with("types", String.join(", ", new TreeSet<>(stream.entityTypes()))));
         for (ChildSummary child : readers) {
+            Optional<Rebuild> rebuild = RebuildCard.filling(exchange, child);
+            rebuild.ifPresent(running ->
+                    rebuilds.add(RebuildCard.progress(running).with("url", exchange.childUrl(running.child()))));
             rows.add(new Model()
                     .with("isStream", false)
                     .with("name", child.name())
@@ -118,7 +151,7 @@ final class OverviewPage {
                     .with("badge", Problems.health(child, snapshot).model())
                     .with("lag", child.lag())
                     .with("age", child.lag() == 0 ? "–" : child.age())
-                    .with("applied", Long.toString(child.sum(Status.Child::applied)))
+                    .with("applied", RebuildCard.counter(child, rebuild))
                     .with("parked", child.parked())
                     .with("owners", child.owners()));
             child.child().target().ifPresent(target -> addStream(target, depth + 2));

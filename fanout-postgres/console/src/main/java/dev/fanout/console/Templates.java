@@ -42,6 +42,7 @@ final class Templates {
                 .with("base", exchange.url(""))
                 .with("writable", exchange.writable())
                 .with("tokens", exchange.tokenFields())
+                .with("longestParked", null)
                 .with("posted", exchange.posted())
                 .with("origin", exchange.origin())
                 .with("originUrl", exchange.originUrl(exchange.url("/")))

@@ -4,6 +4,8 @@
 "use strict";
 (() => {
   const PLOT_SECONDS = 300;
+  // A rebuild stores its progress about every two seconds, so a rate over one refresh would jump.
+  const RATE_READINGS = 4;
   const FETCH_TIMEOUT_MS = 30000;
   const byId = (id) => document.getElementById(id);
   const interval = Number(document.body.dataset.refresh) * 1000;
@@ -62,7 +64,6 @@
   const rounded = (rate) => exact.format(rate < 10 ? rate : Math.round(rate));
   const clock = (seconds) => new Date(seconds * 1000).toLocaleTimeString("en-GB");
   let counters = new Map();
-  let countedAt = 0;
 
   // The server sends counters only, so consecutive responses may come from different nodes.
   function measure(live) {
@@ -71,16 +72,16 @@
     let throughput = null;
     for (const cell of live.querySelectorAll("[data-counter]")) {
       const count = Number(cell.dataset.count);
-      const rate = (count - counters.get(cell.dataset.counter)) / (now - countedAt);
-      current.set(cell.dataset.counter, count);
       // A counter has no previous value on the first page, and restarts when a child is rebuilt.
-      if (rate >= 0) {
+      const earlier = (counters.get(cell.dataset.counter) ?? []).filter((reading) => reading.count <= count);
+      current.set(cell.dataset.counter, [...earlier, { at: now, count }].slice(1 - RATE_READINGS));
+      if (earlier.length) {
+        const rate = (count - earlier[0].count) / (now - earlier[0].at);
         cell.textContent = rounded(rate) + "/s";
         if (cell.hasAttribute("data-summed")) throughput += rate;
       }
     }
     counters = current;
-    countedAt = now;
     const total = live.querySelector("#stat-throughput");
     if (total && throughput !== null) total.textContent = rounded(throughput) + "/s";
     const lag = live.querySelector("#stat-lag");
@@ -157,6 +158,7 @@
     if (banner.textContent !== message) banner.textContent = message;
     banner.hidden = !message;
     document.body.classList.toggle("stale", Boolean(message));
+    if (message) byId("all-clear")?.remove();
   }
 
   async function refresh() {
@@ -192,6 +194,7 @@
   toggle.addEventListener("click", () => {
     frozen = !frozen;
     toggle.textContent = frozen ? "Resume updates" : "Stop updates";
+    if (frozen) byId("all-clear")?.remove();
   });
 
   async function poll() {
