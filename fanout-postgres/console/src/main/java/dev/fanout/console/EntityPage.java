@@ -160,6 +160,11 @@ final class EntityPage {
                         retried
                                 ? Actions.discardEventButton(exchange, delivery.child(), entity, trace.nextVersion())
                                 : null)
+                .with(
+                        "retry",
+                        retried || failure.isPresent()
+                                ? ParkedActions.retryButton(exchange, delivery.child(), entity)
+                                : null)
                 .with("appliedVersion", delivery.appliedVersion())
                 .with("parked", parked.map(found -> ChildPage.parkedRow(exchange, delivery.child(), found)));
     }
