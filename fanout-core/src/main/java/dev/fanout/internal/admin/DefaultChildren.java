@@ -242,8 +242,10 @@ public final class DefaultChildren<T> implements Children<T>, ParkedOperations {
         Attachment attachment = attached(child);
         Layout layout = engine.store().leases().survey().layout();
         int partition = layout.stream(attachment.stream()).orElseThrow().partition(entity, layout.reading(attachment));
+        // MUST come first: the retry may park the entity, and a requeue would then use up another attempt.
+        engine.store().parked().request(attachment, Optional.of(entity), Action.REQUEUE);
         engine.store().eventDiscards().request(attachment, partition, entity, EventDiscards.RETRY);
-        requeue(child, entity);
+        engine.changed();
     }
 
     @Override

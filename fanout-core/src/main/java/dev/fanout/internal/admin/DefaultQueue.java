@@ -42,6 +42,7 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /** Implements {@link Queue} on an engine's store. */
 public final class DefaultQueue implements Queue, DeadItemOperations {
@@ -288,10 +289,19 @@ public final class DefaultQueue implements Queue, DeadItemOperations {
     @Override
     public long requeueUntil(String tenant, String instance, Instant until) {
         InstanceSpec named = named(tenant, instance);
-        long requeued = itemClaimer()
-                .deadItems()
-                .requeueUntil(named.tenant(), named.id(), Objects.requireNonNull(until, "until"));
-        checkKnown(requeued == 0 ? List.of() : List.of(requeued));
+        return requeueDead(named.tenant(), named.id(), until);
+    }
+
+    private long requeueDead(@Nullable String tenant, @Nullable String instance, Instant until) {
+        // With a time in the future, items that die again would be requeued without end.
+        Instant now = engine.requireOpen().parked().now();
+        Instant bound = Objects.requireNonNull(until, "until").isAfter(now) ? now : until;
+        long requeued = 0;
+        Review page;
+        do {
+            page = review(new DeadSelection(tenant, instance, null, 0, bound));
+            requeued += requeueReviewed(page);
+        } while (page.truncated());
         return requeued;
     }
 
@@ -439,10 +449,7 @@ public final class DefaultQueue implements Queue, DeadItemOperations {
 
     @Override
     public long requeueAllUntil(Instant until) {
-        Objects.requireNonNull(until, "until");
-        return statuses(Selection.WITH_DEAD_ITEMS, Integer.MAX_VALUE).stream()
-                .mapToLong(one -> requeueUntil(one.tenant(), one.instance(), until))
-                .sum();
+        return requeueDead(null, null, until);
     }
 
     private List<InstanceStatus> statuses(Selection selection, int limit) {

@@ -9,14 +9,11 @@ import dev.fanout.internal.store.Claims;
 import dev.fanout.internal.store.Claims.DeadItem;
 import dev.fanout.internal.store.Claims.InstanceQueue;
 import dev.fanout.internal.store.Withdrawals.Reader;
-import java.time.Instant;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.function.Consumer;
 
 /** Lists, requeues and discards the dead items of one queue. Thread-safe. */
@@ -43,31 +40,6 @@ public final class DeadItems {
         this.documents = documents;
         this.depths = depths;
         this.changed = changed;
-    }
-
-    /** Requeues the items of an instance that became dead up to a time, and returns their number. */
-    public long requeueUntil(String tenant, String instance, Instant until) {
-        InstanceQueue line = claims.line(queue, tenant, instance).orElse(null);
-        if (line == null) {
-            return 0;
-        }
-        // With a time in the future, an item that dies again would otherwise be requeued without end.
-        Set<Long> seen = new HashSet<>();
-        long requeued = 0;
-        while (true) {
-            List<Long> page = new ArrayList<>();
-            for (Claims.Dead dead : claims.dead(List.of(line.no()), 5_000)) {
-                if (!dead.diedAt().isAfter(until) && seen.add(dead.claim().no())) {
-                    page.add(dead.claim().no());
-                }
-            }
-            if (page.isEmpty()) {
-                depths.requeued(line);
-                changed.accept(line);
-                return requeued;
-            }
-            requeued += claims.requeue(line.no(), Optional.of(page));
-        }
     }
 
     /** Lists the dead items of an instance. */

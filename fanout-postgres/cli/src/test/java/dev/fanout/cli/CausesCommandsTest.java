@@ -138,7 +138,8 @@ class CausesCommandsTest {
                     .contains("Requeued 1 item.");
 
             assertThat(queue.claim("billing", 9, Duration.ofMinutes(1)))
-                    .extracting(item -> item.event().entity().id() + item.event().version())
+                    .extracting(
+                            item -> item.event().entity().id() + item.event().version())
                     .containsExactly("c1");
             assertThat(queue.claim("acme", "billing", 9, Duration.ofMinutes(1))).hasSize(1);
         }

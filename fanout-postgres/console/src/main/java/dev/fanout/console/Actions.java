@@ -135,14 +135,18 @@ final class Actions {
                 "Rebuild " + child + "?",
                 "A node that runs this handler delivers the whole history to it again.",
                 "Rebuild");
-        confirmation.model()
+        confirmation
+                .model()
                 .with("tables", String.join(", ", tables))
-                .with("generations", EngineAccess.of(exchange.fanout().inspect()).hasGenerations(child));
+                .with(
+                        "generations",
+                        EngineAccess.of(exchange.fanout().inspect()).hasGenerations(child));
         return onChild(" options=" + options, confirmation, Result.REBUILDING, () -> {
             try {
                 exchange.fanout().rebuilds().request(child, REBUILD_TIMEOUT, options.toArray(Rebuilds.Option[]::new));
             } catch (StartRefusedException refused) {
-                throw new Refusal(409, "The rebuild was refused", inTheFormsWords(String.valueOf(refused.getMessage())));
+                throw new Refusal(
+                        409, "The rebuild was refused", inTheFormsWords(String.valueOf(refused.getMessage())));
             }
             return 1L;
         });

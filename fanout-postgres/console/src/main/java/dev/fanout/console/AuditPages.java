@@ -114,8 +114,14 @@ final class AuditPages {
                 .with("cutAt", audit.findings() > findings.size() ? findings.size() : 0)
                 .with("fieldsShown", exchange.showPayloads())
                 .with("run", exchange.button("Start a pass", "run-audit", "audit", name))
-                .with("repairLimit", audit.repairable() && audit.findings() > Audit.MAX_REPAIRS ? (long) Audit.MAX_REPAIRS : 0)
-                .with("repair", audit.repairable() && audit.findings() <= Audit.MAX_REPAIRS ? exchange.button("Repair", "repair-audit", "audit", name) : null);
+                .with(
+                        "repairLimit",
+                        audit.repairable() && audit.findings() > Audit.MAX_REPAIRS ? (long) Audit.MAX_REPAIRS : 0)
+                .with(
+                        "repair",
+                        audit.repairable() && audit.findings() <= Audit.MAX_REPAIRS
+                                ? exchange.button("Repair", "repair-audit", "audit", name)
+                                : null);
         return new Page("audit", name, 2, model);
     }
 

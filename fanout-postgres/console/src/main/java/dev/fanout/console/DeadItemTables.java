@@ -90,7 +90,7 @@ record DeadItemTables(Exchange exchange, String queue, String tenant, String ins
         return new Model()
                 .with("key", event.id() + " " + item.instance())
                 .with("id", entity.id())
-                .with("entity", exchange.entityLink(entity))
+                .with("entity", exchange.entityLink(entity).with("tenant", ""))
                 .with("instance", item.instance())
                 .with("tenant", item.tenant())
                 .with("instanceUrl", own.url(""))

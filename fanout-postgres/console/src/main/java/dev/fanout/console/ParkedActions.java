@@ -43,7 +43,7 @@ final class ParkedActions {
 
     /** Returns the button that ends the wait of a failing event; null if the console is read-only or nothing would execute it. */
     static @Nullable Model retryButton(Exchange exchange, String child, EntityRef entity) {
-        return exchange.button("Retry now", "retry", target(child, entity));
+        return exchange.isRunning(child) ? exchange.button("Retry now", "retry", target(child, entity)) : null;
     }
 
     Action retry() {
@@ -71,7 +71,12 @@ final class ParkedActions {
         Instant until = exchange.until();
         return action(attemptConfirmation(), Result.REQUEUED, () -> {
             if (entity != null) {
-                return children.requeue(child, entity) ? 1L : 0L;
+                if (children.parked(child, entity).isEmpty()) {
+                    return 0L;
+                }
+                // A plain requeue would wait for the end of the partition's pause.
+                children.retryNow(child, entity);
+                return 1L;
             } else if (until != null) {
                 return EngineAccess.of(children).requeueUntil(child, cause, until);
             }

@@ -17,7 +17,8 @@ final class RebuildCard {
 
     /** Adds the values of the template {@code rebuild}. A queue or a child stream cannot be rebuilt. */
     static void add(Model page, Exchange exchange, Snapshot snapshot, ChildSummary child) {
-        boolean handler = !Set.of(Inspector.Kind.QUEUE, Inspector.Kind.STREAM).contains(child.child().kind());
+        boolean handler = !Set.of(Inspector.Kind.QUEUE, Inspector.Kind.STREAM)
+                .contains(child.child().kind());
         String declared = ChildSummary.declaredName(child.name());
         Optional<Rebuild> latest = handler ? exchange.fanout().rebuilds().latest(declared) : Optional.empty();
         Optional<Rebuild> running = latest.filter(rebuild -> !rebuild.state().isOver());
@@ -49,7 +50,8 @@ final class RebuildCard {
 
     /** Returns the counter from which the script derives the throughput. The status omits what a rebuild replays. */
     static String counter(ChildSummary child, Optional<Rebuild> running) {
-        return Long.toString(child.sum(Status.Child::applied) + running.map(Rebuild::applied).orElse(0L));
+        return Long.toString(
+                child.sum(Status.Child::applied) + running.map(Rebuild::applied).orElse(0L));
     }
 
     /** Returns the rebuild that fills this child's store. Queries only for a child that can have one. */

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.fanout.ChildSpec;
 import dev.fanout.ConsumerSpec;
+import dev.fanout.EntityRef;
 import dev.fanout.Fanout;
 import dev.fanout.InstanceSpec;
 import dev.fanout.OutageException;
@@ -13,6 +14,7 @@ import dev.fanout.ParkedEntity;
 import dev.fanout.Queue;
 import dev.fanout.internal.bridge.EngineAccess;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Tag;
@@ -108,9 +110,13 @@ abstract class RetryNowScenarios<T> extends MaxAttemptsFixture<T> {
 
         assertThat(queue.requeue(chosen)).isEqualTo(2);
         assertThat(queue.requeue(chosen)).isZero();
-        assertThat(queue.claim(9, Duration.ofMinutes(1)))
-                .extracting(item -> item.instance() + " " + name(item.event()))
-                .containsExactlyInAnyOrder("erp 7/1", "crm 7/1");
+        assertThat(queue.claim("erp", 9, Duration.ofMinutes(1)))
+                .extracting(item -> name(item.event()))
+                .containsExactly("7/1");
+        assertThat(queue.requeueAllUntil(Instant.EPOCH)).isZero();
+        assertThat(queue.requeueUntil(EntityRef.DEFAULT_TENANT, "erp", Instant.MAX))
+                .isOne();
+        assertThat(queue.requeueAllUntil(Instant.MAX)).isOne();
     }
 
     private void awaitOutlook(Fanout<T> tool, String expected) {
