@@ -13,6 +13,7 @@ import dev.fanout.internal.store.Storage;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -69,8 +70,9 @@ record ParkedOutlooks(AttemptLimit limit, @Nullable List<Duration> schedule, boo
     }
 
     private Optional<Instant> scheduled(RetryState state) {
-        List<Duration> intervals = schedule == null || schedule.isEmpty() ? FailurePolicy.TRANSIENT_SCHEDULE : schedule;
-        boolean applies = schedule == null || schedule.isEmpty()
+        List<Duration> declared = Objects.requireNonNullElse(schedule, List.of());
+        List<Duration> intervals = declared.isEmpty() ? FailurePolicy.TRANSIENT_SCHEDULE : declared;
+        boolean applies = declared.isEmpty()
                 ? state.automatic()
                         && state.retries() < intervals.size()
                         && state.lastTriedAt().plus(FailurePolicy.STALE_AFTER).isAfter(now)
