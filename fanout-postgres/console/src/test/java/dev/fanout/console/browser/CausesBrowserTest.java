@@ -17,6 +17,7 @@ import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
 import java.sql.Connection;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -169,9 +170,13 @@ class CausesBrowserTest {
             browser.press("#confirm");
             browser.awaitText("#no-dead", "No dead items");
 
-            assertThat(queue.claim(TENANT, "erp", 9, LONG))
-                    .extracting(item -> item.event().entity().id())
-                    .containsExactlyInAnyOrder("7", "9");
+            List<String> delivered = new ArrayList<>();
+            eventually(() -> {
+                queue.acknowledge(queue.claim(9, LONG))
+                        .done()
+                        .forEach(item -> delivered.add(item.event().entity().id()));
+                assertThat(delivered).containsExactlyInAnyOrder("7", "9", "waiting");
+            });
         }
     }
 
