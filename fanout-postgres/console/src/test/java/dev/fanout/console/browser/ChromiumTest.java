@@ -139,6 +139,7 @@ class ChromiumTest {
         appendToTicket(application, "Throws");
         discardEvent("tr[data-key=desk]", 3);
         appendToTicket(application, "Throws");
+        browser.open(childUrl);
         discardEvent("#last-error", 4);
         browser.open(entityUrl);
         eventually(() -> {
