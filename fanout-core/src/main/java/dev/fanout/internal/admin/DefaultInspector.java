@@ -17,6 +17,7 @@ import dev.fanout.internal.store.DocumentOperations;
 import dev.fanout.internal.store.DocumentWatch;
 import dev.fanout.internal.store.EventDiscards;
 import dev.fanout.internal.store.FailureFacts;
+import dev.fanout.internal.store.History;
 import dev.fanout.internal.store.Layout;
 import dev.fanout.internal.store.Layout.Attachment;
 import dev.fanout.internal.store.Leases;
@@ -44,6 +45,7 @@ public final class DefaultInspector implements Inspector, Diagnostics, DeliveryT
 
     private static final int QUEUE_INSTANCE_LIMIT = 1_000;
     private static final int QUEUE_ITEM_LIMIT = 100_000;
+    private static final int TENANT_LIMIT = 10_000;
 
     private final Engine<?> engine;
 
@@ -128,6 +130,11 @@ public final class DefaultInspector implements Inspector, Diagnostics, DeliveryT
     public boolean hasGenerations(String child) {
         return engine.requireOpen().leases().survey().nodes().stream()
                 .anyMatch(node -> Announcements.canRun(node, Announcements.generation(child, 1)));
+    }
+
+    @Override
+    public History.Tenants tenantsOf(EntityRef entity) {
+        return engine.requireOpen().history().tenantsOf(entity.type(), entity.id(), TENANT_LIMIT);
     }
 
     private static NodeStatus nodeStatus(Leases.Node stored, Survey survey, @Nullable Integer version) {

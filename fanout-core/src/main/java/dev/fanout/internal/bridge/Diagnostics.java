@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.bridge;
 
+import dev.fanout.EntityRef;
 import dev.fanout.FanoutException;
 import dev.fanout.Inspector;
 import dev.fanout.internal.store.DocumentFailure;
 import dev.fanout.internal.store.DocumentWatch;
+import dev.fanout.internal.store.History;
 import dev.fanout.internal.store.TableSize;
 import dev.fanout.internal.store.Timers;
 import java.util.List;
@@ -28,6 +30,9 @@ public interface Diagnostics {
      * @return the sorted names; empty if no node declares any
      */
     List<String> tables(String child);
+
+    /** Finds the tenants that have an entity with the type and id of this one. Examines the first 10,000 tenants. */
+    History.Tenants tenantsOf(EntityRef entity);
 
     /** Returns whether a node can write a second generation of a handler's store, as a blue/green rebuild or a drill does. */
     boolean hasGenerations(String child);

@@ -425,6 +425,17 @@ public interface History {
      */
     Optional<Routed> routed(EntityRef entity);
 
+    /**
+     * The result of {@link #tenantsOf}.
+     *
+     * @param names the tenants that have the entity, ascending
+     * @param complete whether every tenant was examined
+     */
+    record Tenants(List<String> names, boolean complete) {}
+
+    /** Finds the tenants that have an entity of this type and id. Examines at most {@code limit} tenants, in ascending order. */
+    Tenants tenantsOf(String type, String id, int limit);
+
     // History policies, and the removal of the events that they do not keep
 
     /** Begins the entity id of an event that has no id of its own. {@link #prune} may delete the entity with that event. */

@@ -10,6 +10,7 @@ import java.net.URLEncoder;
 import java.time.Instant;
 import java.time.format.DateTimeParseException;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.StringJoiner;
 import java.util.TreeMap;
@@ -36,8 +37,16 @@ record Exchange(
     /** Matches a page of the console with its encoded query, and no address that leads elsewhere. */
     private static final Pattern PAGE = Pattern.compile("/[a-z]*(\\?[\\w%&=.*+-]+)?");
 
+    private static final String SPACE = "[\\s\\p{Z}\\x{200b}\\x{feff}]";
+    private static final Pattern PADDING = Pattern.compile("^" + SPACE + "++|(?<!" + SPACE + ")" + SPACE + "++\\z");
+
     Exchange with(Snapshot snapshot) {
         return new Exchange(fanout, writable, showPayloads, request, csrf, snapshot.stopped());
+    }
+
+    Exchange with(Map<String, String> parameters) {
+        var changed = new Console.Request(request.method(), request.basePath(), request.path(), parameters, request.headers(), request.secure(), request.user(), request.hostCsrf());
+        return new Exchange(fanout, writable, showPayloads, changed, csrf, stopped);
     }
 
     /** Returns whether a node can answer a request for this child. */
@@ -73,6 +82,11 @@ record Exchange(
     /** Returns a parameter, or an empty string if it is absent. */
     String optional(String name) {
         return request.parameters().getOrDefault(name, "");
+    }
+
+    /** Returns a parameter without the spaces that copying adds, which include no-break and zero-width ones. */
+    String trimmed(String name) {
+        return PADDING.matcher(optional(name)).replaceAll("");
     }
 
     String required(String name) {

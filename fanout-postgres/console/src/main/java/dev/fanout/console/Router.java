@@ -51,7 +51,7 @@ final class Router {
             "/audits", AuditPages::show,
             "/parked", ParkedSearchPage::show,
             "/nodes", (exchange, snapshot) -> nodes.show(exchange),
-            "/entity", EntityPage::show);
+            "/entity", EntityLookup::show);
 
     private final Templates templates = new Templates();
     private final Workers workers = new Workers();

@@ -80,6 +80,11 @@ final class EntityTable {
         return Optional.ofNullable(rows.get(entity));
     }
 
+    /** Returns the tenants that have an entity, ascending. */
+    List<String> tenants() {
+        return rows.keySet().stream().map(EntityRef::tenant).distinct().sorted().toList();
+    }
+
     Optional<Result.Repeated> key(IdempotencyKey key) {
         return Optional.ofNullable(keys.get(key));
     }

@@ -491,6 +491,18 @@ final class MemoryHistory extends MemoryHistoryPolicies {
     }
 
     @Override
+    public Tenants tenantsOf(String type, String id, int limit) {
+        return nodeConnection.read(() -> {
+            List<String> all = database.entities.tenants();
+            List<String> names = all.stream()
+                    .limit(limit)
+                    .filter(tenant -> database.entities.row(new EntityRef(tenant, type, id)).isPresent())
+                    .toList();
+            return new Tenants(names, all.size() <= limit);
+        });
+    }
+
+    @Override
     public Ahead ahead(StreamPartition partition, long from, int limit) {
         return nodeConnection.read(() -> database.log.ahead(partition, from, limit));
     }

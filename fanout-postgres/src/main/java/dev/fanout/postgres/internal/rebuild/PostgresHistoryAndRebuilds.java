@@ -347,6 +347,19 @@ public final class PostgresHistoryAndRebuilds extends PostgresHistoryPolicies {
     }
 
     @Override
+    public Tenants tenantsOf(String type, String id, int limit) {
+        return connectionRunner.autocommit("finding an entity's tenants", connection -> {
+            try (NamedStatement call = statements.prepare(connection, "jdbc/plan-by-index", "rebuild/find-tenants")) {
+                call.set("type", type).set("id", id).set("limit", limit);
+                return call.results()
+                        .skip(1)
+                        .all(row -> new Tenants(List.of((String[]) row.getArray(1).getArray()), row.getBoolean(2)))
+                        .get(0);
+            }
+        });
+    }
+
+    @Override
     public Ahead ahead(StreamPartition partition, long from, int limit) {
         return connectionRunner.autocommit("reading records ahead of the cursor", connection -> {
             Map<Long, Long> versions = new HashMap<>();

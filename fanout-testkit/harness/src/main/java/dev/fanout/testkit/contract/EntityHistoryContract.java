@@ -48,6 +48,19 @@ abstract class EntityHistoryContract<T> extends StoreFixture<T> {
     }
 
     @Test
+    void the_tenants_of_an_entity_are_found_up_to_a_limit() throws Exception {
+        assertThat(history.tenantsOf("asset", "1", 3)).isEqualTo(new History.Tenants(List.of(), true));
+        for (String tenantAndId : List.of("c1", "c2", "a1", "b2")) {
+            EntityRef entity = new EntityRef(tenantAndId.substring(0, 1), "asset", tenantAndId.substring(1));
+            appended(AppendBuilder.to(entity).event("{}"));
+        }
+
+        assertThat(history.tenantsOf("asset", "1", 3)).isEqualTo(new History.Tenants(List.of("a", "c"), true));
+        assertThat(history.tenantsOf("asset", "1", 2)).isEqualTo(new History.Tenants(List.of("a"), false));
+        assertThat(history.tenantsOf("order", "1", 3).names()).isEmpty();
+    }
+
+    @Test
     void an_entity_is_read_with_all_its_events_and_no_event_of_another_tenant() throws Exception {
         appended(AppendBuilder.to("1").event("{\"n\": 1}", route(assets(0))));
         appended(AppendBuilder.to("1").event("{\"n\": 2}"));
