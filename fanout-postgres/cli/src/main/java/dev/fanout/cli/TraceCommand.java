@@ -8,6 +8,7 @@ import dev.fanout.Inspector;
 import dev.fanout.ParkedEntity;
 import dev.fanout.internal.bridge.DeliveryTrace;
 import dev.fanout.internal.store.EventOutcome;
+import dev.fanout.internal.bridge.EngineAccess;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -56,8 +57,10 @@ final class TraceCommand implements Action {
     static long latestVersion(Session session, EntityRef entity) {
         long version = session.fanout().history(entity, 0, 1).latestVersion();
         if (version == 0) {
+            List<String> tenants = EngineAccess.of(session.fanout().inspect()).tenantsOf(entity).names();
+            String found = tenants.isEmpty() ? "" : " It exists in: " + Text.summary(String.join(", ", tenants), 200);
             throw new CommandFailure(
-                    Exit.FAILED, "there is no entity " + entity, "Check the type, the id and --tenant.");
+                    Exit.FAILED, "there is no entity " + entity, "Check the type, the id and --tenant." + found);
         }
         return version;
     }

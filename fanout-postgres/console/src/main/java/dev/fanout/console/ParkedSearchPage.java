@@ -26,9 +26,9 @@ final class ParkedSearchPage {
     private ParkedSearchPage(Exchange exchange) {
         this.exchange = exchange;
         child = exchange.optional("child");
-        tenant = exchange.optional("tenant");
-        id = exchange.optional("id");
-        cause = exchange.optional("cause");
+        tenant = exchange.trimmed("tenant");
+        id = exchange.trimmed("id");
+        cause = exchange.trimmed("cause");
     }
 
     static Page show(Exchange exchange, Snapshot snapshot) {
