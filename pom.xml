@@ -112,6 +112,7 @@
     <xz.version>1.11</xz.version>
     <!-- the server that the tests run on; the profiles pg15, pg16, pg18 and pg19 choose another -->
     <postgres.binaries>17.11.0</postgres.binaries>
+    <selenium.version>4.53.0</selenium.version>
     <!-- The Spring modules compile against Boot 3.5; the long profile also tests them on Boot 4. -->
     <spring-boot.version>3.5.7</spring-boot.version>
     <spring-boot4.version>4.2.0</spring-boot4.version>
@@ -614,6 +615,7 @@
         <module>fanout-testkit/benchmarks</module>
         <module>fanout-postgres/spring-boot-starter/boot4-tests</module>
         <module>fanout-postgres/spring-boot-starter/host-tests</module>
+        <module>fanout-postgres/console/spring-tests</module>
         <module>fanout-testkit/spring-boot/boot4-tests</module>
         <module>fanout-testkit/spring-boot/search-tests</module>
         <module>fanout-core/client-tests</module>

@@ -20,7 +20,6 @@
     <jmustache.version>1.16</jmustache.version>
     <!-- Assets.java has this version in a resource path. -->
     <uplot.version>1.6.30</uplot.version>
-    <selenium.version>4.53.0</selenium.version>
   </properties>
 
   <dependencies>
