@@ -57,7 +57,9 @@ final class TraceCommand implements Action {
     static long latestVersion(Session session, EntityRef entity) {
         long version = session.fanout().history(entity, 0, 1).latestVersion();
         if (version == 0) {
-            List<String> tenants = EngineAccess.of(session.fanout().inspect()).tenantsOf(entity).names();
+            List<String> tenants = EngineAccess.of(session.fanout().inspect())
+                    .tenantsOf(entity)
+                    .names();
             String found = tenants.isEmpty() ? "" : " It exists in: " + Text.summary(String.join(", ", tenants), 200);
             throw new CommandFailure(
                     Exit.FAILED, "there is no entity " + entity, "Check the type, the id and --tenant." + found);

@@ -45,7 +45,15 @@ record Exchange(
     }
 
     Exchange with(Map<String, String> parameters) {
-        var changed = new Console.Request(request.method(), request.basePath(), request.path(), parameters, request.headers(), request.secure(), request.user(), request.hostCsrf());
+        var changed = new Console.Request(
+                request.method(),
+                request.basePath(),
+                request.path(),
+                parameters,
+                request.headers(),
+                request.secure(),
+                request.user(),
+                request.hostCsrf());
         return new Exchange(fanout, writable, showPayloads, changed, csrf, stopped);
     }
 

@@ -496,7 +496,9 @@ final class MemoryHistory extends MemoryHistoryPolicies {
             List<String> all = database.entities.tenants();
             List<String> names = all.stream()
                     .limit(limit)
-                    .filter(tenant -> database.entities.row(new EntityRef(tenant, type, id)).isPresent())
+                    .filter(tenant -> database.entities
+                            .row(new EntityRef(tenant, type, id))
+                            .isPresent())
                     .toList();
             return new Tenants(names, all.size() <= limit);
         });

@@ -18,8 +18,11 @@
     history.replaceState(null, "", url);
   }
   // A confirmation or a refusal answers a POST, which a browser cannot load again. Its entry in the history
-  // therefore becomes a GET of the page that the action came from.
-  if (document.body.dataset.origin) history.replaceState(null, "", document.body.dataset.origin);
+  // therefore becomes a GET of the page that the action came from, also if the browser has kept this page in memory.
+  if (document.body.dataset.origin) {
+    history.replaceState(null, "", document.body.dataset.origin);
+    addEventListener("pageshow", (event) => event.persisted && location.reload());
+  }
   if (!interval) return;
 
   const keyOf = (node) => (node.nodeType === Node.ELEMENT_NODE && (node.id || node.dataset.key)) || "";

@@ -36,6 +36,7 @@ import org.openqa.selenium.logging.LogType;
 import org.openqa.selenium.remote.CommandInfo;
 import org.openqa.selenium.remote.RemoteExecuteMethod;
 import org.openqa.selenium.remote.RemoteWebDriver;
+import org.openqa.selenium.remote.http.ClientConfig;
 import org.openqa.selenium.remote.http.HttpMethod;
 
 /**
@@ -77,7 +78,9 @@ final class Chromium implements BeforeAllCallback, BeforeEachCallback, AfterEach
                 .withTimeout(Duration.ofSeconds(60))
                 .build();
         var devtools = new CommandInfo("/session/:sessionId/goog/cdp/execute", HttpMethod.POST);
-        driver = new RemoteWebDriver(new ChromiumDriverCommandExecutor(service, Map.of(DEVTOOLS, devtools)), options);
+        driver = new RemoteWebDriver(
+                new ChromiumDriverCommandExecutor(service, Map.of(DEVTOOLS, devtools), ClientConfig.defaultConfig()),
+                options);
     }
 
     @Override

@@ -353,7 +353,8 @@ public final class PostgresHistoryAndRebuilds extends PostgresHistoryPolicies {
                 call.set("type", type).set("id", id).set("limit", limit);
                 return call.results()
                         .skip(1)
-                        .all(row -> new Tenants(List.of((String[]) row.getArray(1).getArray()), row.getBoolean(2)))
+                        .all(row ->
+                                new Tenants(List.of((String[]) row.getArray(1).getArray()), row.getBoolean(2)))
                         .get(0);
             }
         });
