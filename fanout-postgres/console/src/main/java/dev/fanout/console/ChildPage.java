@@ -68,7 +68,6 @@ final class ChildPage {
                 .with("lag", child.lag())
                 .with("rawLag", Long.toString(child.lag()))
                 .with("age", child.age())
-                .with("applied", child.sum(Status.Child::applied))
                 .with("parked", child.parked())
                 .with("discarded", child.sum(Status.Child::discarded))
                 .with("owners", child.owners())

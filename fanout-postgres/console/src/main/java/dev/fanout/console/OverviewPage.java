@@ -151,7 +151,7 @@ final class OverviewPage {
                     .with("badge", Problems.health(child, snapshot).model())
                     .with("lag", child.lag())
                     .with("age", child.lag() == 0 ? "–" : child.age())
-                    .with("applied", RebuildCard.counter(child, rebuild))
+                    .with("applied", Long.toString(RebuildCard.applied(child, rebuild)))
                     .with("parked", child.parked())
                     .with("owners", child.owners()));
             child.child().target().ifPresent(target -> addStream(target, depth + 2));

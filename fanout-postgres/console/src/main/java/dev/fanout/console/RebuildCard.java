@@ -35,7 +35,8 @@ final class RebuildCard {
         page.with("rebuildable", handler)
                 .with("rebuilding", running.isPresent())
                 .with("rebuild", latest.map(RebuildCard::progress))
-                .with("rawApplied", counter(child, running))
+                .with("applied", applied(child, running))
+                .with("rawApplied", Long.toString(applied(child, running)))
                 .with("rebuildButton", button)
                 .with("forceButton", blocked ? button(exchange, child, "Force switch…", "force-switch") : null)
                 .with("stopped", running.isEmpty() && !exchange.isRunning(declared))
@@ -48,10 +49,9 @@ final class RebuildCard {
         return button != null && child.isNewGeneration() ? button.with("origin", "") : button;
     }
 
-    /** Returns the counter from which the script derives the throughput. The status omits what a rebuild replays. */
-    static String counter(ChildSummary child, Optional<Rebuild> running) {
-        return Long.toString(
-                child.sum(Status.Child::applied) + running.map(Rebuild::applied).orElse(0L));
+    /** Returns the count from which the script derives the throughput. The status omits what a rebuild replays. */
+    static long applied(ChildSummary child, Optional<Rebuild> running) {
+        return child.sum(Status.Child::applied) + running.map(Rebuild::applied).orElse(0L);
     }
 
     /** Returns the rebuild that fills this child's store. Queries only for a child that can have one. */
