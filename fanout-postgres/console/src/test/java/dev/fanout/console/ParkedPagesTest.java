@@ -291,7 +291,7 @@ class ParkedPagesTest {
         first = browser.get("/parked?cause=searched");
         assertThat(ids(browser.page(first.find("rel=\"next\" href=\"([^\"]+)\""))))
                 .containsExactly("last", "B0", "B1");
-        for (String query : List.of("id=%00", "tenant=%0A", "cause=" + "x".repeat(1_001), "at=all&from=x")) {
+        for (String query : List.of("id=%00", "tenant=a%0Ab", "cause=" + "x".repeat(1_001), "at=all&from=x")) {
             assertThat(browser.get("/parked?" + query).status()).as(query).isEqualTo(400);
         }
         assertThat(browser.get("/parked?child=nothing").status()).isEqualTo(404);
