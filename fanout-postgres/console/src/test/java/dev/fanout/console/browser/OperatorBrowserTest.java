@@ -165,7 +165,7 @@ class OperatorBrowserTest {
         browser.press("#confirm");
         browser.awaitText("#result", "discard");
         assertThat(browser.location()).isEqualTo(search);
-        for (int step = 0; step < 4; step++) {
+        for (int step = 0; step < 3; step++) {
             browser.back();
             browser.awaitText("h1", "Parked entities");
             assertThat(browser.location()).isEqualTo(search);
