@@ -189,6 +189,7 @@ END,
     takeover_by       text,
     diverges_at       bigint[],
     settings          jsonb not null default '{}'::jsonb,
+    retry_schedule    bigint[],
     PRIMARY KEY (no),
     UNIQUE (child),
     FOREIGN KEY (stream) REFERENCES fanout.stream(no),
@@ -256,6 +257,7 @@ create table fanout.parked_entity (
     undecided_version bigint,
     undecided_since   timestamp with time zone,
     fallback_attempts integer,
+    code_key          bigint,
     PRIMARY KEY (attachment, entity_no)
 );
 CREATE INDEX parked_entity_wish ON fanout.parked_entity USING btree (attachment, partition, asked_at, entity_no) WHERE wish IS NOT NULL;
