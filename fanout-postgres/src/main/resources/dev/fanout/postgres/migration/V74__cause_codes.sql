@@ -15,8 +15,13 @@ begin
                        pg_catalog.lower(pg_catalog.split_part(pg_catalog.left(p_cause, 1000), pg_catalog.chr(10), 1) collate "C"),
                        '(?:sql[ _]?state[^a-z0-9]{0,4}[0-9a-z]{5}'
                        '|(?:http(?:/[0-9.]+ )?|status|errno|ora-|(?:status|error|exit|response|result|reply)[ _-]?code)[^a-z0-9]{0,4}[0-9]{1,5}'
-                       '|(?:^|code|error|exception|smtp|response|returned|responded|answered|replied|received|got|failed|with|was|->)'
-                       '[^a-z0-9]{0,4}[45][0-9]{2})(?![0-9a-z_])',
+                       '|(?:(?:^|[^a-z])(?:code|smtp[a-z]*)|status|response|responded|answered|replied|tunnel failed, got'
+                       '|(?:server|service|gateway|api|endpoint) returned)(?: was| is| with)?[^a-z0-9]{0,4}[45][0-9]{2}|error [45][0-9]{2}'
+                       '|(?:^|[^0-9a-z_ #/=-] ?|(?:with|got|was|received|returned) )[45][0-9]{2}(?=] during | : [^a-z0-9]| +on [a-z]+ request|[ -][45][.][0-9]+[.]|[ :(-]{1,3}(?:bad.request'
+                       '|unauthorized|payment.required|forbidden|not.found|method.not|not.acceptable|proxy.auth|request.time|conflict|gone'
+                       '|length.required|precondition|(?:payload|content|request.entity|uri).too|unsupported.media|unprocessable|locked'
+                       '|failed.dependency|too.many.requests|internal.server|not.implemented|bad.gateway|service.(?:temporarily.)?unavailable'
+                       '|gateway.time|insufficient.storage|client error|server error)))(?![0-9a-z_])',
                        'g') m (code));
 end
 $$;
