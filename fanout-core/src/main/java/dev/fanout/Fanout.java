@@ -500,8 +500,9 @@ public final class Fanout<T> implements AutoCloseable {
 
     /**
      * Reads the lag of every lane and child, and classifies it by comparison with earlier readings. Takes one round
-     * trip, whose cost does not grow with the history. If there is a queue, or a child is late, failing or incomplete or has
-     * parked events, the queries of {@link Inspector#problems} follow, to decide {@link Status#isHealthy()}.
+     * trip, whose cost does not grow with the history. If there is a queue, a second one checks for dead items,
+     * failing filters and lost records. If it finds any, or a child is late, failing or incomplete or has parked events, the
+     * queries of {@link Inspector#problems} follow, to decide {@link Status#isHealthy()}.
      *
      * @return the current status
      * @throws StoreUnavailableException if the database is unreachable

@@ -36,6 +36,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -300,26 +301,36 @@ public final class DefaultInspector implements Inspector, Diagnostics, DeliveryT
 
     /** Completes {@link Status#isHealthy()} for a reading of the lag, which shows only stuck lags and reported errors. */
     public Status withHealth(Status lag) {
-        if (!lag.isHealthy()
-                || lag.allChildren().stream().noneMatch(this::mayHaveError)
-                || problems(lag).stream().noneMatch(problem -> problem.severity() == Status.Severity.ERROR)) {
+        if (!lag.isHealthy()) {
+            return lag;
+        }
+        boolean queues = lag.allChildren().stream().anyMatch(child -> mayBe(child, known -> kind(known) == Kind.QUEUE))
+                && engine.requireOpen().claims().mayHaveErrors();
+        if ((!queues && lag.allChildren().stream().noneMatch(this::mayHaveError))
+                || new ProblemFinder(engine, lag)
+                        .find(queues ? this::queues : List::of).stream()
+                                .noneMatch(problem -> problem.severity() == Status.Severity.ERROR)) {
             return lag;
         }
         return new Status(
                 lag.lanes(), lag.children(), lag.historyFrom(), lag.deaf(), lag.otherChildren(), lag.problems(), false);
     }
 
-    /** MUST hold wherever {@link ProblemFinder} can find an error. A child that the cached layout lacks may be a queue. */
+    /** MUST hold wherever {@link ProblemFinder} can find an error, except in a queue's instances. */
     private boolean mayHaveError(Status.Child child) {
         return child.parked() > 0
                 || child.needsRebuild()
                 || child.lag().state() != Status.State.OK
                 || child.failure().filter(Status.Failure::current).isPresent()
-                || engine.layout()
-                        .flatMap(layout -> layout.attachment(child.child()))
-                        .map(known ->
-                                known.isCopy() || kind(known) == Kind.QUEUE || (known.paused() && child.pending() > 0))
-                        .orElse(true);
+                || mayBe(child, known -> known.isCopy() || (known.paused() && child.pending() > 0));
+    }
+
+    /** Also holds for a child that the cached layout lacks. */
+    private boolean mayBe(Status.Child child, Predicate<Attachment> condition) {
+        return engine.layout()
+                .flatMap(layout -> layout.attachment(child.child()))
+                .map(condition::test)
+                .orElse(true);
     }
 
     @Override

@@ -246,6 +246,12 @@ public interface Claims {
     List<Statistics> statistics(int instances, int items);
 
     /**
+     * Returns false only if no queue has a dead or requeued item, a failing filter, or an instance that has lost records, also
+     * without noticing yet. Unlike {@link #statistics}, it does not read the backlog.
+     */
+    boolean mayHaveErrors();
+
+    /**
      * Deletes dead items, and counts them as discarded.
      *
      * @param items the items as {@link #dead} listed them; one that is no longer dead, or has another attempt count, is kept

@@ -7,6 +7,7 @@ import dev.fanout.Audits.Pass;
 import dev.fanout.Audits.Summary;
 import dev.fanout.EntityRef;
 import dev.fanout.Status;
+import dev.fanout.internal.bridge.EngineAccess;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -25,7 +26,7 @@ final class AuditReport {
     }
 
     static Exit list(Session session, List<Summary> all) {
-        Status status = session.fanout().status();
+        Status status = EngineAccess.lag(session.fanout());
         List<Status.Problem> problems = problems(status, all);
         List<String> lines = table(all);
         problems.stream()
@@ -38,7 +39,7 @@ final class AuditReport {
     }
 
     static Exit show(Session session, Summary audit, int limit, boolean payloads) {
-        Status status = session.fanout().status();
+        Status status = EngineAccess.lag(session.fanout());
         List<Status.Problem> problems = problems(status, List.of(audit));
         List<Finding> findings = session.fanout().audits().findings(audit.name(), limit);
         boolean truncated = audit.findings() > findings.size();
@@ -80,7 +81,7 @@ final class AuditReport {
 
     /** Prints the state after a requested pass. */
     static Exit result(Session session, Summary audit, Map<String, Object> json, String message) {
-        Status status = session.fanout().status();
+        Status status = EngineAccess.lag(session.fanout());
         List<Status.Problem> problems = problems(status, List.of(audit));
         List<String> lines = table(List.of(audit));
         lines.add(0, message);

@@ -3,6 +3,7 @@ package dev.fanout.cli;
 
 import dev.fanout.Fanout;
 import dev.fanout.Status.Problem;
+import dev.fanout.internal.bridge.EngineAccess;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -72,7 +73,7 @@ final class ResolveCommand implements Action {
     }
 
     private List<Problem> find(Fanout<?> fanout) {
-        return fanout.inspect().problems(fanout.status()).stream()
+        return fanout.inspect().problems(EngineAccess.lag(fanout)).stream()
                 .filter(problem ->
                         problem.kind().equals(kind) && (all || problem.subject().equals(subject)))
                 .toList();

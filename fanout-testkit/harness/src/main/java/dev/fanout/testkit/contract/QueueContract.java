@@ -273,6 +273,7 @@ abstract class QueueContract<T> extends StoreFixture<T> {
         Behind failing = new Behind(broken.no(), 1, State.FAILING, broken.change(), 1, "no such field");
         store.cursors().advance(checkpoint(4, new Enqueued(List.of(), List.of(failing), Set.of())));
         assertThat(store.claims().statistics(10, 100).get(0).filterFailure()).isEqualTo("no such field");
+        assertThat(store.claims().mayHaveErrors()).isTrue();
 
         queues.remove(QUEUE, EntityRef.DEFAULT_TENANT, "broken");
         assertThat(store.claims().statistics(10, 100).get(0).filterFailure()).isNull();

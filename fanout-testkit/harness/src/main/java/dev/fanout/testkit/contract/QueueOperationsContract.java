@@ -28,6 +28,17 @@ abstract class QueueOperationsContract<T> extends QueueFixture<T> {
     }
 
     @Test
+    void a_dead_item_may_be_an_error_but_a_waiting_or_deferred_one_is_none() {
+        long instance = registerAndEnqueue(InstanceSpec.of("first").inFlight(2));
+        List<Claim> claimed = claim(instance, 2);
+        claims.hold(claimed.subList(0, 1), new Holding(false, MINUTE, false, 0, null));
+        assertThat(claims.mayHaveErrors()).isFalse();
+
+        claims.hold(claimed.subList(1, 2), dead("invalid"));
+        assertThat(claims.mayHaveErrors()).isTrue();
+    }
+
+    @Test
     void statistics_sum_up_instances_and_name_the_latest_death() {
         long first = registerAndEnqueue(InstanceSpec.of("first"));
         long second = registerAndEnqueue(InstanceSpec.of("second").inFlight(2));

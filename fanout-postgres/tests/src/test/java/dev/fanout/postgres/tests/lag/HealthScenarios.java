@@ -78,6 +78,23 @@ abstract class HealthScenarios<T> {
     }
 
     @Test
+    void a_requeued_item_is_unhealthy_until_it_succeeds() throws Exception {
+        Fanout<T> node =
+                start(builder(connect()).child("jobs", c -> c.of("orders").queue()));
+        node.queue("jobs").register(InstanceSpec.of("worker"));
+        append(node);
+        try (var consumer = node.queue("jobs").consume(ConsumerSpec.of(item -> Outcome.park("invalid")))) {
+            until(() -> !node.status().isHealthy());
+        }
+        node.queue("jobs").requeue(node.queue("jobs").dead("worker", 10));
+
+        assertThat(errors(node, node.status())).containsExactly("dead_queue_items");
+        assertThat(node.status().isHealthy()).isFalse();
+        node.queue("jobs").consume(ConsumerSpec.of(item -> Outcome.applied()));
+        until(() -> node.status().isHealthy());
+    }
+
+    @Test
     void a_healthy_status_and_a_wait_read_only_the_lag() throws Exception {
         Fanout<T> node = start(withSearch(connect()));
         AtomicInteger surveys = new AtomicInteger();
@@ -251,7 +268,7 @@ abstract class HealthScenarios<T> {
         return fanout;
     }
 
-    private void append(Fanout<T> fanout) throws Exception {
+    void append(Fanout<T> fanout) throws Exception {
         fanout.inTransaction(tx -> fanout.append(tx, Append.to("order", "7").eventJson("placed", "{}")));
     }
 

@@ -5,13 +5,19 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.zaxxer.hikari.HikariDataSource;
 import dev.fanout.Fanout;
+import dev.fanout.InstanceSpec;
 import dev.fanout.Status;
 import dev.fanout.internal.store.Storage;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.postgres.tests.kit.Engines;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Proxy;
 import java.sql.Connection;
+import java.sql.Statement;
+import java.util.concurrent.atomic.AtomicInteger;
+import javax.sql.DataSource;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -73,6 +79,49 @@ class HealthTest extends HealthScenarios<Connection> {
                     .map(lane -> lane.lane() + " " + lane.lag().state())
                     .containsExactlyInAnyOrder("0 " + Status.State.STUCK, "1 " + Status.State.OK);
         }
+    }
+
+    @Test
+    void a_queue_with_a_backlog_adds_one_statement_to_a_healthy_status() throws Exception {
+        AtomicInteger statements = new AtomicInteger();
+        try (Fanout<Connection> node =
+                Fanout.builder(PostgresStore.of(counting(DataSource.class, pool, statements))).stream(
+                                "orders", s -> s.entities("order"))
+                        .child("jobs", c -> c.of("orders").queue())
+                        .build()) {
+            node.start();
+            node.queue("jobs").register(InstanceSpec.of("worker"));
+            append(node);
+            until(() ->
+                    node.inspect().queues().get(0).items() == 1 && node.status().isDrained());
+            statements.set(0);
+
+            assertThat(node.status().isHealthy()).isTrue();
+            assertThat(statements).hasValue(2);
+
+            database.execute("update fanout.queue_instance set lost = 1");
+            assertThat(node.status().isHealthy()).isFalse();
+        }
+    }
+
+    /** Counts the statements that the calling thread prepares. */
+    private static <P> P counting(Class<P> type, P target, AtomicInteger statements) {
+        Thread test = Thread.currentThread();
+        return type.cast(Proxy.newProxyInstance(
+                HealthTest.class.getClassLoader(), new Class<?>[] {type}, (proxy, method, arguments) -> {
+                    try {
+                        Object result = method.invoke(target, arguments);
+                        if (!Thread.currentThread().equals(test)) {
+                            return result;
+                        }
+                        statements.addAndGet(result instanceof Statement ? 1 : 0);
+                        return method.getName().equals("getConnection")
+                                ? counting(Connection.class, (Connection) result, statements)
+                                : result;
+                    } catch (InvocationTargetException e) {
+                        throw e.getCause();
+                    }
+                }));
     }
 
     private Fanout<Connection> withTwoLanes(String name) {
