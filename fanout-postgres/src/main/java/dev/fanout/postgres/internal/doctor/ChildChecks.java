@@ -44,7 +44,8 @@ final class ChildChecks {
             Duration delay,
             Duration retention,
             boolean overtaken,
-            boolean drops) {}
+            boolean drops,
+            boolean declaresDrop) {}
 
     void checkNodes(Report report) throws SQLException {
         List<Observed<Candidate>> silent = observeSilent();
@@ -116,13 +117,14 @@ final class ChildChecks {
                         Database.seconds(row, "delay_seconds"),
                         Database.seconds(row, "retention_seconds"),
                         row.getBoolean("overtaken"),
-                        row.getBoolean("drops")));
+                        row.getBoolean("drops"),
+                        row.getBoolean("declares_drop")));
         for (Unread unread : children) {
             String subject = (unread.instance() ? "An instance of queue " : "Child ") + unread.child();
             if (unread.overtaken()) {
                 report.add(
                         Severity.valueOf(ProblemKind.LOST_RECORDS
-                                .severity(!unread.drops())
+                                .severity(!unread.declaresDrop())
                                 .name()),
                         subject + " has lost unread records to the retention of stream " + unread.stream() + ".",
                         "Let it run again, and then replay the history:",

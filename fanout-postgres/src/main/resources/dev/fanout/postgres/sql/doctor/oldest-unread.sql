@@ -8,8 +8,9 @@ select pg_catalog.split_part(a.child, '@', 1) as child, s.name as stream, p.inst
        extract(epoch from max(a.delay)) as delay_seconds,
        extract(epoch from s.retention) as retention_seconds,
        pg_catalog.bool_or(l.position > p.position) as overtaken,
-       -- The doctor also examines a schema from before that column, in which every child drops.
-       pg_catalog.bool_or(pg_catalog.to_jsonb(a) ->> 'drop_behind' is distinct from 'false') as drops
+       -- The doctor also examines a schema from before that column, in which every child drops without declaring it.
+       pg_catalog.bool_or(pg_catalog.to_jsonb(a) ->> 'drop_behind' is distinct from 'false') as drops,
+       pg_catalog.bool_and(pg_catalog.to_jsonb(a) ->> 'drop_behind' is not distinct from 'true') as declares_drop
   from (select g.attachment, g.partition, g.position, false as instance from ${schema}.progress g
         union all
         select b.attachment, b.partition, min(b.position), true from ${schema}.queue_behind b group by b.attachment, b.partition) p
