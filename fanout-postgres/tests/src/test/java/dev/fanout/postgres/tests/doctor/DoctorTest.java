@@ -446,6 +446,8 @@ class DoctorTest {
         unstarted().close();
         database.execute("insert into fanout.node (name, lease_length, children, looked_at, schema_version)"
                 + " values ('relay', '1 minute', '{}', array[now() + interval '1 hour'], 53)");
+        database.execute("insert into fanout.lease (resource, node, token) select 'lane/0', id, 1 from fanout.node"
+                + " on conflict (resource) do update set node = excluded.node, token = 1");
         database.execute("insert into fanout.node (name, lease_length, children, joined_at, schema_version)"
                 + " values ('worker', '1 minute', '{search}', now() - interval '1 hour', 53)");
         CompletableFuture<List<Finding>> findings = CompletableFuture.supplyAsync(doctor::examine, Engines.ASIDE);
@@ -484,6 +486,8 @@ class DoctorTest {
                 .isEmpty();
 
         database.execute("delete from fanout.log where position = 0");
+        only(findings(doctor, Check.RETENTION), Check.RETENTION, Severity.WARNING, "has lost");
+        database.execute("update fanout.attachment set drop_behind = false");
         assertThat(only(findings(doctor, Check.RETENTION), Check.RETENTION, Severity.ERROR, "has lost")
                         .remedy())
                 .endsWith("\nfanout rebuild search");
