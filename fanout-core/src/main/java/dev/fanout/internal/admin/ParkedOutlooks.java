@@ -15,6 +15,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,9 +32,19 @@ record ParkedOutlooks(AttemptLimit limit, @Nullable List<Duration> schedule, boo
                 ofInstance
                         ? AttemptLimit.NONE
                         : store.eventAttempts().limits().getOrDefault(attachment.no(), AttemptLimit.NONE),
-                store.parked().schedule(attachment).orElse(null),
+                schedule(store.attachments().settings(attachment.child()).get("retryScheduleMillis")),
                 attachment.paused(),
                 store.parked().now());
+    }
+
+    /** Parses the setting that {@code ChildSettings} stores. Nodes of 0.12 store none. */
+    private static @Nullable List<Duration> schedule(@Nullable String millis) {
+        return millis == null
+                ? null
+                : Stream.of(millis.split(","))
+                        .filter(interval -> !interval.isEmpty())
+                        .map(interval -> Duration.ofMillis(Long.parseLong(interval)))
+                        .toList();
     }
 
     ParkedOutlook of(RetryState state) {

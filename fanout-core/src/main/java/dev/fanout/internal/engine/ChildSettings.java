@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Describes the settings of this process's children, with the defaults resolved. The names and values are a stored format, which
- * only {@code fanout settings} reads. An empty value means none, and commas separate a list's elements.
+ * {@code fanout settings} and {@code ParkedOutlooks} read. An empty value means none, and commas separate a list's elements.
  *
  * @param consumerConcurrency returns the concurrency of this process's consumers of a queue
  */

@@ -41,7 +41,6 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A node that takes over a partition may run a fixed handler. Unless the child limits its attempts, the worker
  * then retries the partition's waiting entities. Doing so at the start instead would let the old release fail them again.
- * It also stores the new owner's schedule, from which operators learn when a retry is due.
  */
 final class RetryScheduleWorker implements Worker, RetryScheduler {
 
@@ -130,7 +129,6 @@ final class RetryScheduleWorker implements Worker, RetryScheduler {
         // A partition stays in the queue if the store fails.
         for (PartitionResource<?> next = takenOver.peek(); next != null; next = takenOver.peek()) {
             FailurePolicy policy = FailurePolicy.of(next.spec(), settings);
-            retries.storeSchedule(next.attachment(), policy.schedule());
             if (policy.retriesAtTakeover()) {
                 retryTakenOver(retries, next, policy);
             }

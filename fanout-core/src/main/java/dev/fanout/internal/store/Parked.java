@@ -222,12 +222,6 @@ public interface Parked {
     List<InstanceEntity> takeWaitingInstanceEntities(
             String queue, List<Duration> schedule, Duration staleAfter, boolean counts, int limit);
 
-    /** Stores a child's declared retry schedule, so that a process without its classes can tell when a retry is due. */
-    void storeSchedule(Attachment attachment, List<Duration> schedule);
-
-    /** Reads what {@link #storeSchedule} has stored; empty if only earlier releases have run the child. */
-    Optional<List<Duration>> schedule(Attachment attachment);
-
     /**
      * What the retries of a parked entity depend on.
      *

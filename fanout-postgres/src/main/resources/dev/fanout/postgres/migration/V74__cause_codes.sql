@@ -1,8 +1,7 @@
--- Keeps causes with different status codes apart, and stores a child's retry schedule for operators.
+-- Keeps causes with different status codes apart.
 --
--- Nodes of the previous release keep working. A trigger maintains code_key for them, and they store no schedule.
+-- Nodes of the previous release keep working. A trigger maintains code_key for them.
 
-alter table ${schema}.attachment add column retry_schedule bigint[]; -- its last owner's, in microseconds; empty: the default; null: unknown
 alter table ${schema}.parked_entity add column code_key bigint; -- with cause_key, identifies the group; null in rows from before this column
 
 -- Hashes the status codes and SQLStates in the first line of a cause, which cause_key ignores like all numbers. Returns 0 for none.

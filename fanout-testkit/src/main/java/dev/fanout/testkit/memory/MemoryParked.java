@@ -247,19 +247,6 @@ final class MemoryParked implements Parked {
     }
 
     @Override
-    public void storeSchedule(Layout.Attachment attachment, List<Duration> schedule) {
-        nodeConnection.write(() -> {
-            database.parked.storeSchedule(attachment, schedule);
-            return schedule;
-        });
-    }
-
-    @Override
-    public Optional<List<Duration>> schedule(Layout.Attachment attachment) {
-        return nodeConnection.read(() -> database.parked.schedule(attachment));
-    }
-
-    @Override
     public Map<EntityRef, RetryState> retryStates(
             Layout.Attachment attachment, @Nullable String instance, List<EntityRef> entities) {
         return nodeConnection.read(() -> {

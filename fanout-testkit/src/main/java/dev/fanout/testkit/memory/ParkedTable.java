@@ -70,8 +70,6 @@ final class ParkedTable {
 
     private final Map<Integer, AttemptLimit> limits = new HashMap<>();
 
-    private final Map<Integer, List<Duration>> schedules = new HashMap<>();
-
     private final UndoLog undoLog;
     private long requestCount;
 
@@ -586,14 +584,6 @@ final class ParkedTable {
 
     Map<Integer, AttemptLimit> limits() {
         return Map.copyOf(limits);
-    }
-
-    void storeSchedule(Layout.Attachment attachment, List<Duration> schedule) {
-        undoLog.put(schedules, attachment.no(), List.copyOf(schedule));
-    }
-
-    Optional<List<Duration>> schedule(Layout.Attachment attachment) {
-        return Optional.ofNullable(schedules.get(attachment.no()));
     }
 
     Optional<RetryState> retryState(Layout.Attachment attachment, long entity) {

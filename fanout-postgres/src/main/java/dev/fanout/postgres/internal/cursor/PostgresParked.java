@@ -20,7 +20,6 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -28,7 +27,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -353,30 +351,6 @@ public final class PostgresParked implements Parked {
                         .skip(1)
                         .all(row -> new InstanceEntity(
                                 row.getString(1), new EntityRef(row.getString(2), row.getString(3), row.getString(4))));
-            }
-        });
-    }
-
-    @Override
-    public void storeSchedule(Attachment attachment, List<Duration> schedule) {
-        connectionRunner.autocommit("storing a retry schedule", connection -> {
-            try (NamedStatement call = statements.prepare(connection, "cursor/store-schedule")) {
-                call.set("attachment", attachment.no()).set("micros", micros(schedule));
-                return call.execute();
-            }
-        });
-    }
-
-    @Override
-    public Optional<List<Duration>> schedule(Attachment attachment) {
-        return connectionRunner.autocommit("reading a retry schedule", connection -> {
-            try (NamedStatement call = statements.prepare(connection, "cursor/read-schedule")) {
-                call.set("attachment", attachment.no());
-                return call.results().all(row -> (Long[]) row.getArray(1).getArray()).stream()
-                        .findFirst()
-                        .map(intervals -> Stream.of(intervals)
-                                .map(micros -> Duration.of(micros, ChronoUnit.MICROS))
-                                .toList());
             }
         });
     }

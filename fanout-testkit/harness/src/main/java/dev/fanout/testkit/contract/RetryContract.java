@@ -685,15 +685,6 @@ abstract class RetryContract<T> extends QueueFixture<T> {
     }
 
     @Test
-    void a_schedule_is_unknown_until_it_is_stored() {
-        assertThat(store.parked().schedule(queue)).isEmpty();
-        store.parked().storeSchedule(queue, ONCE);
-        assertThat(store.parked().schedule(queue)).contains(ONCE);
-        store.parked().storeSchedule(queue, List.of());
-        assertThat(store.parked().schedule(queue)).contains(List.of());
-    }
-
-    @Test
     void the_retry_state_has_the_count_the_retries_and_the_request() {
         EntityRef a = AppendBuilder.asset("a");
         EntityRef b = AppendBuilder.asset("b");
