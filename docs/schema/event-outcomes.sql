@@ -30,13 +30,22 @@ $function$;
 
 -- function record_discarded_item (V73)
 -- Records a deleted item as discarded. An acknowledgement deletes only items in flight, and a sweep only those of removed instances.
+-- An erasure locks the entity. It either waits for this lock and then removes the cause, or else none is stored.
 CREATE OR REPLACE FUNCTION fanout.record_discarded_item()
  RETURNS trigger
  LANGUAGE plpgsql
 AS $function$
+declare
+    v_cause text;
 begin
-    insert into fanout.event_outcome (entity_no, version, instance, outcome)
-    select old.entity_no, old.version, i.no, 'DISCARDED' from fanout.queue_instance i where i.no = old.instance and i.removed_at is null
+    perform from fanout.entity t where t.no = old.entity_no and old.cause <> '' for share skip locked;
+    if found then
+        select pg_catalog.split_part(old.cause, pg_catalog.chr(10), 1) into v_cause from fanout.event e
+         where e.entity_no = old.entity_no and e.version = old.version and e.headers -> 'fanout-erased' is null;
+    end if;
+    insert into fanout.event_outcome (entity_no, version, instance, outcome, cause)
+    select old.entity_no, old.version, i.no, 'DISCARDED', v_cause
+      from fanout.queue_instance i where i.no = old.instance and i.removed_at is null
     on conflict do nothing;
     return null;
 end

@@ -153,6 +153,10 @@ final class ParkedCommands {
             } else if (instance != null) {
                 lines.add("Nothing is parked.");
             }
+            if (child != null && page.entities().isEmpty() && session.isQueue(child)) {
+                lines.add("For dead items: " + session.command("queue dead", child));
+                lines.add(QueueCommands.failingHint(session, child));
+            }
             List<Map<String, Object>> entities = page.entities().stream()
                     .map(parked -> json(parked, outlooks.apply(parked)))
                     .toList();
@@ -240,11 +244,16 @@ final class ParkedCommands {
                                     name)));
             EntityRef first = page.entities().get(0).entity();
             lines.add("Details:       " + command(session, "show", name, instance, first));
-            lines.add("After the fix: "
+            lines.add(requeueLabel(page.entities().stream().map(outlooks).toList())
                     + (instance != null
                             ? command(session, "requeue", name, instance, first)
                             : session.command("parked requeue" + (cause == null ? " --all" : selected), name)));
         }
+    }
+
+    /** A requeue is needed only if no retry follows by itself. Both labels have the same width. */
+    private static String requeueLabel(List<ParkedOutlook> outlooks) {
+        return outlooks.stream().allMatch(one -> one.nextRetryAt().isPresent()) ? "To retry now:  " : "After the fix: ";
     }
 
     @Command(name = "show", description = "Show a parked entity, its full cause and the event that failed.")
@@ -297,7 +306,7 @@ final class ParkedCommands {
             event.filter(failed -> payloads)
                     .ifPresent(failed -> lines.add("Payload:  " + Json.oneLine(failed.payload())));
             lines.add("");
-            lines.add("After the fix: " + command(session, "requeue", child, instance, entity));
+            lines.add(requeueLabel(List.of(outlook)) + command(session, "requeue", child, instance, entity));
             if (!outlook.warning().isEmpty()) {
                 lines.add("               " + outlook.warning());
             }

@@ -167,14 +167,20 @@ final class ParkedSelection {
     }
 
     private static CommandFailure notParked(Session session, String child, EntityRef entity) {
-        String remedy = DeliveryTrace.read(session.fanout().inspect(), entity).stream()
+        String message = entity + " is not parked in " + child;
+        return DeliveryTrace.read(session.fanout().inspect(), entity).stream()
                 .filter(trace -> trace.delivery().child().equals(child) && trace.isWaiting())
-                .map(trace -> "Its version " + trace.nextVersion() + " is waiting or being retried. To retry it now: "
-                        + RetryCommand.command(session, child, entity)
-                        + " If it can never succeed, give it up: "
-                        + ParkedCommands.discardCommand(session, child, entity, trace.nextVersion()))
+                .map(trace -> new CommandFailure(
+                        Exit.FAILED,
+                        message + ". Its version " + trace.nextVersion()
+                                + " is waiting or being retried. To retry it now: "
+                                + RetryCommand.command(session, child, entity),
+                        "If it can never succeed, give it up: "
+                                + ParkedCommands.discardCommand(session, child, entity, trace.nextVersion())))
                 .findFirst()
-                .orElse("Check the type, the id and --tenant: " + session.command("parked list", child));
-        return new CommandFailure(Exit.FAILED, entity + " is not parked in " + child, remedy);
+                .orElseGet(() -> new CommandFailure(
+                        Exit.FAILED,
+                        message,
+                        "Check the type, the id and --tenant: " + session.command("parked list", child)));
     }
 }

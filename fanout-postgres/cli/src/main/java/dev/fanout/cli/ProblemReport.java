@@ -56,6 +56,22 @@ final class ProblemReport {
                 .findFirst();
     }
 
+    /** Returns the state of a queue that has passed its events to its instances, or else "ok". */
+    String ofItems(String child) {
+        return problems.stream()
+                .filter(problem -> problem.subject().equals(child))
+                .map(problem -> switch (problem.kind()) {
+                    case "dead_queue_items" -> "dead items";
+                    case "queue_items_stalled", "queue_handler_hanging" -> "stalled";
+                    case "queue_instances_failing", "queue_filter_failing" -> "failing";
+                    case "unconsumed_queue" -> "no consumer";
+                    default -> "";
+                })
+                .filter(state -> !state.isEmpty())
+                .findFirst()
+                .orElse("ok");
+    }
+
     /** A monitoring system shows only the first line, so that line includes its cause. */
     List<String> lines() {
         List<String> lines = new ArrayList<>();

@@ -72,6 +72,10 @@ final class QueueCommands {
         }
     }
 
+    static String failingHint(Session session, String queue) {
+        return "For items that wait for a retry: " + session.command("queue failing", queue);
+    }
+
     @Command(
             name = "depths",
             description = "Count the waiting and the dead items of each instance, in all tenants by default.")
@@ -266,9 +270,14 @@ final class QueueCommands {
                 lines.addAll(groups.linesOr(""));
                 lines.add("");
             }
-            lines.addAll(table.linesOr("No item is dead."));
+            lines.addAll(table.linesOr("No item is dead. " + failingHint(session, queue)));
             if (truncated) {
                 lines.add("There are more items. Raise --limit.");
+            }
+            if (!causes.isEmpty() && selection.id == null && (causes.size() > 1 || selection.cause != null)) {
+                String key = causes.get(0).key();
+                lines.add("To requeue the first cause: " + selection.command(session, "requeue", key));
+                lines.add("To discard the first cause: " + selection.command(session, "discard", key));
             }
             if (!items.isEmpty() && !selection.isPartial()) {
                 Queue.Item first = items.get(0).item();
@@ -285,11 +294,6 @@ final class QueueCommands {
                                 : session.command("queue requeue" + ofFirst, queue, first.instance())));
                 lines.add("To give up" + (several ? " on the first instance: " : ": ")
                         + session.command("queue discard" + ofFirst, queue, first.instance()));
-            }
-            if (!causes.isEmpty() && selection.id == null && (causes.size() > 1 || selection.cause != null)) {
-                String key = causes.get(0).key();
-                lines.add("To requeue the first cause: " + selection.command(session, "requeue", key));
-                lines.add("To discard the first cause: " + selection.command(session, "discard", key));
             }
             List<Map<String, Object>> groups = causes.stream()
                     .map(group -> Json.object(

@@ -38,25 +38,40 @@ final class RetryCommand implements Action {
         Children<?> children = session.fanout().children();
         String warning = EngineAccess.of(children).requeueWarning(child, entity);
         String trace = session.command("trace" + Text.tenantOption(entity.tenant()), type, id);
-        boolean waits = children.parked(child, entity).isPresent()
-                || session.fanout().inspect().deliveries(entity).stream()
+        if (session.isQueue(child) && children.parked(child, entity).isEmpty()) {
+            throw new CommandFailure(
+                    Exit.FAILED,
+                    child + " is a queue, whose items are retried by instance",
+                    "Run: " + session.command("queue retry" + Text.tenantOption(entity.tenant()), child, "INSTANCE")
+                            + " (for dead items: queue requeue). To find the instance: " + trace);
+        }
+        // The parked entity MUST be read last, because the owner may park it between the two readings.
+        boolean waits = session.fanout().inspect().deliveries(entity).stream()
                         .filter(delivery -> delivery.child().equals(child))
                         .map(Delivery::state)
                         .anyMatch(state -> state == Delivery.State.PENDING
+                                || state == Delivery.State.PARKED
                                 || state == Delivery.State.PAUSED
-                                || state == Delivery.State.REBUILDING);
+                                || state == Delivery.State.REBUILDING)
+                || children.parked(child, entity).isPresent();
         if (!waits) {
+            TraceCommand.latestVersion(session, entity);
             throw new CommandFailure(
                     Exit.FAILED,
                     "no event of " + entity + " waits for " + child,
                     "Check the type, the id and --tenant: " + trace);
         }
         children.retryNow(child, entity);
+        String next = session.child(child)
+                        .filter(one -> one.stored().state() == Children.State.PAUSED)
+                        .isPresent()
+                ? child + " is paused, so the retry waits until you run '" + session.command("resume", child) + "'. "
+                : "The node that runs " + child + " executes it. ";
         session.output()
                 .result(
                         Json.object("child", child, "action", "retry", "entity", entity, "warning", warning),
-                        "Requested the retry of " + entity + ". " + (warning.isEmpty() ? "" : warning + " ")
-                                + "The node that runs " + child + " executes it. Check the result with: " + trace);
+                        "Requested the retry of " + entity + ". " + (warning.isEmpty() ? "" : warning + " ") + next
+                                + "Check the result with: " + trace);
         return Exit.OK;
     }
 }

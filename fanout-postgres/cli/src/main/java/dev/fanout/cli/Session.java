@@ -4,6 +4,7 @@ package dev.fanout.cli;
 import com.zaxxer.hikari.HikariDataSource;
 import dev.fanout.Children;
 import dev.fanout.Fanout;
+import dev.fanout.Inspector;
 import dev.fanout.LagLimits;
 import dev.fanout.Settings;
 import dev.fanout.StartRefusedException;
@@ -19,6 +20,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.StringJoiner;
 import java.util.function.UnaryOperator;
 import java.util.regex.Matcher;
@@ -201,6 +203,16 @@ final class Session implements AutoCloseable {
         if (!attached().contains(child)) {
             throw notAttached(child);
         }
+    }
+
+    Optional<Inspector.Child> child(String name) {
+        return fanout().inspect().topology().children().stream()
+                .filter(one -> one.stored().name().equals(name))
+                .findFirst();
+    }
+
+    boolean isQueue(String name) {
+        return child(name).filter(one -> one.kind() == Inspector.Kind.QUEUE).isPresent();
     }
 
     CommandFailure notAttached(String child) {

@@ -65,8 +65,8 @@ final class SettingsCommand implements Action {
                 Optional.ofNullable(declared.get(key)).ifPresent(text -> settings.put(key, parse(key, text))));
 
         Table table = new Table("SETTING", "VALUE");
-        settings.forEach(
-                (key, value) -> table.add(key.replace("Millis", ""), describe(key, format(value), child.kind())));
+        settings.forEach((key, value) ->
+                table.add(key.replace("Millis", ""), describe(key, format(value), child.kind(), declared)));
         List<String> lines = table.linesOr("");
         List<RateLimits.Limit> limits = session.fanout().rateLimits().list().stream()
                 .filter(limit -> limit.target().child().equals(name))
@@ -126,12 +126,15 @@ final class SettingsCommand implements Action {
         return Table.format(value);
     }
 
-    private static String describe(String key, String value, Inspector.Kind kind) {
+    private static String describe(String key, String value, Inspector.Kind kind, Map<String, String> declared) {
         if (key.equals("concurrency")) {
             return value + (kind == Inspector.Kind.QUEUE ? " per process" : " per partition");
         }
         return switch (key + " " + value) {
-            case "retryScheduleMillis -" -> "the default, for up to three days";
+            case "retryScheduleMillis -" ->
+                declared.getOrDefault("maxAttempts", "").isEmpty()
+                        ? "the default, for up to three days"
+                        : "the default, up to maxAttempts";
             case "joins declared", "joins inferred" -> "yes, " + value;
             case "joins undecided" -> "once it receives a second entity type";
             case "joins given_up" -> "no, a repartition has given up the declared order";

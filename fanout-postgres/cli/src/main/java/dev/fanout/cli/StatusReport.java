@@ -77,7 +77,11 @@ final class StatusReport {
                             ? "paused"
                             : lag.state() == Status.State.OK && problems.isFailing(child.name())
                                     ? "failing"
-                                    : problems.heldUp(child.name()).orElse(Text.label(lag.state())),
+                                    : problems.heldUp(child.name())
+                                            .orElse(
+                                                    lag.state() == Status.State.OK
+                                                            ? problems.ofItems(child.name())
+                                                            : Text.label(lag.state())),
                     lag.events(),
                     lag.age(),
                     child.sum(Status.Child::applied),

@@ -62,7 +62,10 @@ final class TimersCommand implements Action {
         List<String> lines = table.linesOr(
                 ofAllTenants
                         ? "No such timer is waiting."
-                        : "No such timer is waiting in tenant " + selection.tenant() + ".");
+                        : "No such timer is waiting in tenant " + selection.tenant() + "."
+                                + (type == null || id == null
+                                        ? ""
+                                        : TraceCommand.otherTenants(session, tenant.entity(type, id))));
         boolean more = found.size() > limit;
         if (more) {
             lines.add("There are more timers. Raise --limit, or select fewer.");

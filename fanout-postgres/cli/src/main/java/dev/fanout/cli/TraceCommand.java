@@ -7,8 +7,9 @@ import dev.fanout.HistoryPage;
 import dev.fanout.Inspector;
 import dev.fanout.ParkedEntity;
 import dev.fanout.internal.bridge.DeliveryTrace;
-import dev.fanout.internal.store.EventOutcome;
 import dev.fanout.internal.bridge.EngineAccess;
+import dev.fanout.internal.bridge.ParkedOutlook;
+import dev.fanout.internal.store.EventOutcome;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -25,6 +26,8 @@ import picocli.CommandLine.Parameters;
         name = "trace",
         description = "Show an entity's events, and what has become of them in each handler and queue.",
         footer = {
+            "%n'pending' means that an event is on its way to the child, 'failing' that the child retries it, and 'paused'"
+                    + " that it waits for a resume. For 'parked', NEXT says what follows.",
             "%nA child is 'caught up' if the entity's later events are of types that it does not take. The command"
                     + " cannot tell that once the child has lost events in that partition.",
             "%n'fell back' means that the handler's fallback has handled the latest event, and 'discarded' that you gave it up."
@@ -57,14 +60,21 @@ final class TraceCommand implements Action {
     static long latestVersion(Session session, EntityRef entity) {
         long version = session.fanout().history(entity, 0, 1).latestVersion();
         if (version == 0) {
-            List<String> tenants = EngineAccess.of(session.fanout().inspect())
-                    .tenantsOf(entity)
-                    .names();
-            String found = tenants.isEmpty() ? "" : " It exists in: " + Text.summary(String.join(", ", tenants), 200);
             throw new CommandFailure(
-                    Exit.FAILED, "there is no entity " + entity, "Check the type, the id and --tenant." + found);
+                    Exit.FAILED,
+                    "there is no entity " + entity,
+                    "Check the type, the id and --tenant." + otherTenants(session, entity));
         }
         return version;
+    }
+
+    /** Returns a sentence that names the tenants with an entity of this type and id; empty if the given tenant has it, or none. */
+    static String otherTenants(Session session, EntityRef entity) {
+        List<String> tenants =
+                EngineAccess.of(session.fanout().inspect()).tenantsOf(entity).names();
+        return tenants.isEmpty() || session.fanout().history(entity, 0, 1).latestVersion() > 0
+                ? ""
+                : " It exists in: " + Text.summary(String.join(", ", tenants), 200);
     }
 
     @Override
@@ -73,7 +83,7 @@ final class TraceCommand implements Action {
         long latest = latestVersion(session, entity);
         List<Event> events = lastEvents(session, entity, latest);
 
-        Table children = new Table("CHILD", "STATE", "APPLIED VERSION", "CAUSE");
+        Table children = new Table("CHILD", "STATE", "APPLIED VERSION", "NEXT", "CAUSE");
         List<Map<String, Object>> deliveries = new ArrayList<>();
         List<String> causes = new ArrayList<>();
         List<DeliveryTrace> traces = DeliveryTrace.read(session.fanout().inspect(), entity);
@@ -86,10 +96,16 @@ final class TraceCommand implements Action {
                             .parked(delivery.child(), entity)
                             .map(ParkedEntity::cause)
                     : trace.failure(session.fanout().inspect(), entity);
+            Optional<String> next = Optional.ofNullable(
+                            EngineAccess.of(session.fanout().children())
+                                    .outlooks(delivery.child(), null, parked ? List.of(entity) : List.of())
+                                    .get(entity))
+                    .map(ParkedOutlook::describe);
             children.add(
                     delivery.child(),
                     cause.isPresent() && !parked ? "failing" : state(trace),
-                    delivery.appliedVersion(),
+                    trace.queue() ? "" : delivery.appliedVersion(),
+                    next.orElse(""),
                     Text.summary(cause.orElse(""), 200));
             cause.filter(text -> !text.equals(Text.summary(text, 200))).ifPresent(text -> {
                 causes.addAll(List.of("", (parked ? "Parked in " : "Failing in ") + delivery.child() + ":"));
@@ -104,6 +120,8 @@ final class TraceCommand implements Action {
                     delivery.appliedVersion(),
                     "cause",
                     cause,
+                    "next",
+                    next,
                     "caughtUp",
                     trace.isCaughtUp(),
                     "discardedVersions",

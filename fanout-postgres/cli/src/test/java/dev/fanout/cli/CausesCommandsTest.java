@@ -57,7 +57,10 @@ class CausesCommandsTest {
             eventually(() ->
                     run("parked list charge").out().contains("attempt 1 of 3, next retry in 2 h, then the fallback"));
             assertThat(run("parked show charge order 7").exits(0).out())
-                    .contains("Next:     attempt 1 of 3", "uses up attempt 2 of 3");
+                    .contains("Next:     attempt 1 of 3", "uses up attempt 2 of 3", "To retry now:");
+            assertThat(run("trace order 7").exits(0).out()).contains("attempt 1 of 3, next retry in 2 h");
+            assertThat(run("retry charge order 7 --tenant=acme").exits(4).err()).contains("It exists in:");
+            assertThat(run("timers order 7 --tenant=acme").exits(0).out()).contains("It exists in:");
             assertThat(run("parked show charge order 7 --json")
                             .json()
                             .path("nextRetryAt")
@@ -72,11 +75,15 @@ class CausesCommandsTest {
                             child.child().equals("mail") && child.failure().isPresent()));
             down.set(false);
             assertThat(run("parked requeue mail order 7").exits(4).err()).contains("fanout retry mail order 7");
-            assertThat(run("retry mail order 8").exits(4).err()).contains("no event of", "fanout trace");
+            assertThat(run("retry mail order 8").exits(4).err()).contains("there is no entity");
             run("retry missing order 7").exits(4);
-            assertThat(run("retry mail order 7").exits(0).out()).doesNotContain("uses up");
+            node.children().pause("mail");
+            assertThat(run("retry mail order 7").exits(0).out())
+                    .contains("is paused")
+                    .doesNotContain("uses up");
+            node.children().resume("mail");
             eventually(() -> node.status().isDrained());
-            run("retry mail order 7").exits(4);
+            assertThat(run("retry mail order 7").exits(4).err()).contains("no event of", "fanout trace");
         }
     }
 
@@ -113,7 +120,11 @@ class CausesCommandsTest {
             assertThat(causes).extracting(group -> group.path("items").asInt()).containsExactly(3, 2);
             String gone = "--cause=" + causes.at("/0/key").asString();
             String down = "--cause=" + causes.at("/1/key").asString();
-            assertThat(run("queue dead hooks").out()).contains("fanout queue discard " + gone + " hooks");
+            assertThat(run("queue dead hooks").out())
+                    .containsSubsequence("fanout queue discard " + gone + " hooks", "To give up");
+            assertThat(run("retry hooks asset a").exits(4).err()).contains("fanout queue retry hooks INSTANCE");
+            assertThat(run("parked list hooks").exits(0).out()).contains("fanout queue failing hooks");
+            assertThat(run("status").out()).containsPattern("(?m)^hooks +\\S+ +dead items ");
             assertThat(run("queue dead hooks " + down).exits(0).out())
                     .contains("HTTP 503")
                     .doesNotContain("HTTP 404");

@@ -67,6 +67,8 @@ final class ChildPage {
                                 .toList())
                 .with("lag", child.lag())
                 .with("rawLag", Long.toString(child.lag()))
+                .with("lagUnit", child.lag() == 1 ? "event" : "events")
+                .with("parkedUnit", child.parked() == 1 ? "event" : "events")
                 .with("age", child.age())
                 .with("parked", child.parked())
                 .with("discarded", child.sum(Status.Child::discarded))

@@ -165,6 +165,7 @@ final class EntityPage {
                         retried || failure.isPresent()
                                 ? ParkedActions.retryButton(exchange, delivery.child(), entity)
                                 : null)
+                .with("isQueue", trace.queue())
                 .with("appliedVersion", delivery.appliedVersion())
                 .with("parked", parked.map(found -> ChildPage.parkedRow(exchange, delivery.child(), found)));
     }

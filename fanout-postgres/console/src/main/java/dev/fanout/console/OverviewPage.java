@@ -58,6 +58,7 @@ final class OverviewPage {
         List<ChildSummary> children = snapshot.children();
         long lag = snapshot.status().waiting()
                 + children.stream().mapToLong(ChildSummary::lag).sum();
+        long parked = children.stream().mapToLong(ChildSummary::parked).sum();
         Model model = new Model()
                 .withList("problems", problems.subList(0, shown))
                 .withList("moreProblems", problems.subList(shown, problems.size()))
@@ -65,9 +66,9 @@ final class OverviewPage {
                 .with("lag", lag)
                 .with("rawLag", Long.toString(lag))
                 .with("unpublished", snapshot.status().waiting())
-                .with(
-                        "parked",
-                        children.stream().mapToLong(ChildSummary::parked).sum())
+                .with("lagUnit", lag == 1 ? "event" : "events")
+                .with("parked", parked)
+                .with("parkedUnit", parked == 1 ? "event" : "events")
                 .with(
                         "parkedIn",
                         Formats.count(

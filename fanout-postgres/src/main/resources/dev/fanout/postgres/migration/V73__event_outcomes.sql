@@ -31,10 +31,19 @@ create trigger erase_outcome_causes after insert or update of version on ${schem
    for each row execute function ${schema}.erase_outcome_causes();
 
 -- Records a deleted item as discarded. An acknowledgement deletes only items in flight, and a sweep only those of removed instances.
+-- An erasure locks the entity. It either waits for this lock and then removes the cause, or else none is stored.
 create function ${schema}.record_discarded_item() returns trigger language plpgsql as $$
+declare
+    v_cause text;
 begin
-    insert into ${schema}.event_outcome (entity_no, version, instance, outcome)
-    select old.entity_no, old.version, i.no, 'DISCARDED' from ${schema}.queue_instance i where i.no = old.instance and i.removed_at is null
+    perform from ${schema}.entity t where t.no = old.entity_no and old.cause <> '' for share skip locked;
+    if found then
+        select pg_catalog.split_part(old.cause, pg_catalog.chr(10), 1) into v_cause from ${schema}.event e
+         where e.entity_no = old.entity_no and e.version = old.version and e.headers -> 'fanout-erased' is null;
+    end if;
+    insert into ${schema}.event_outcome (entity_no, version, instance, outcome, cause)
+    select old.entity_no, old.version, i.no, 'DISCARDED', v_cause
+      from ${schema}.queue_instance i where i.no = old.instance and i.removed_at is null
     on conflict do nothing;
     return null;
 end

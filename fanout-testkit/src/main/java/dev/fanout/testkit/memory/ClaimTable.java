@@ -703,7 +703,7 @@ final class ClaimTable {
         delete(entry.key());
         queues.countDiscardedItem(entry.item().instance());
         outcomes.addDiscardedItem(
-                entry.item().instance(), entry.item().entityNo(), entry.item().version(), now);
+                entry.item().instance(), entry.item().entityNo(), entry.item().version(), now, entry.cause());
         if (releases) {
             releaseNext(entry.item().instance(), entry.item().entityNo(), now);
         }

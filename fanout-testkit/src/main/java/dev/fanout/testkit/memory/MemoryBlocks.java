@@ -108,7 +108,7 @@ record MemoryBlocks(MemoryDatabase database, NodeConnection nodeConnection, Stor
                 row.events().keySet().stream()
                         .limit(discards)
                         .forEach(version -> database.outcomes.addDiscardedItem(
-                                instance, row.block().entityNo(), version, database.clock.instant()));
+                                instance, row.block().entityNo(), version, database.clock.instant(), ""));
                 database.queues.unparked(instance, table().unpark(row, discards, scheduled));
             }
             return (long) selected.size();

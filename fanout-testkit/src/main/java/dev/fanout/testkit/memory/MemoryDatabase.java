@@ -46,7 +46,7 @@ public final class MemoryDatabase {
     final Clock clock;
     final UndoLog undoLog = new UndoLog();
     final Transactions transactions = new Transactions(this);
-    final OutcomeTable outcomes = new OutcomeTable(undoLog);
+    final OutcomeTable outcomes = new OutcomeTable(undoLog, entity -> this.erasures.version(entity));
     final EntityTable entities = new EntityTable(undoLog, outcomes);
     final ErasureTable erasures = new ErasureTable(undoLog);
     final RebuildRequestTable rebuildRequests = new RebuildRequestTable(undoLog);

@@ -214,7 +214,7 @@ record MemoryEventDiscards(MemoryDatabase database, NodeConnection nodeConnectio
         });
         database.outcomes
                 .of(entityNo, 0, instance)
-                .forEach(one -> states.add(new EventOutcome(id, one.version(), one.state(), 0, one.at(), null)));
+                .forEach(one -> states.add(new EventOutcome(id, one.version(), one.state(), 0, one.at(), one.cause())));
         database.queues.newestDelivered(instance, entityNo).ifPresent(version -> {
             if (states.stream().allMatch(one -> one.version() < version)) {
                 states.add(new EventOutcome(id, version, State.DONE, 0, null, null));

@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.function.LongUnaryOperator;
 import java.util.stream.Stream;
 
 /** Stores the events that children and queue instances have given up. */
@@ -23,7 +24,10 @@ final class OutcomeTable {
             .thenComparingLong(Key::instance));
     private final UndoLog undoLog;
 
-    OutcomeTable(UndoLog undoLog) {
+    private final LongUnaryOperator erasedVersion;
+
+    OutcomeTable(UndoLog undoLog, LongUnaryOperator erasedVersion) {
+        this.erasedVersion = erasedVersion;
         this.undoLog = undoLog;
     }
 
@@ -34,10 +38,12 @@ final class OutcomeTable {
         }
     }
 
-    void addDiscardedItem(long instance, long entityNo, long version, Instant now) {
+    void addDiscardedItem(long instance, long entityNo, long version, Instant now, String cause) {
+        String kept =
+                cause.isEmpty() || version <= erasedVersion.applyAsLong(entityNo) ? null : cause.split("\n", -1)[0];
         add(
                 new Key(entityNo, version, 0, instance),
-                new EventOutcome(null, version, EventOutcome.State.DISCARDED, 0, now, null));
+                new EventOutcome(null, version, EventOutcome.State.DISCARDED, 0, now, kept));
     }
 
     Stream<Map.Entry<Key, EventOutcome>> all() {

@@ -662,7 +662,11 @@ final class ParkedTable {
 
     private void requestManually(ParkedRow row, Action action, long upTo) {
         if (action == Action.REQUEUE) {
-            undoLog.remove(scheduledRetries, row.parkedKey());
+            Tally count = Objects.requireNonNull(counts.get(row.parkedKey()));
+            int limit = limits.getOrDefault(row.parkedKey().attachment(), AttemptLimit.NONE)
+                    .calls();
+            boolean followsCount = count.summary() == null && count.failures() < limit;
+            undoLog.put(scheduledRetries, row.parkedKey(), followsCount ? count.failures() : 0);
             if (otherFailures.containsKey(row.parkedKey())) {
                 undoLog.put(otherFailures, row.parkedKey(), 0);
             }

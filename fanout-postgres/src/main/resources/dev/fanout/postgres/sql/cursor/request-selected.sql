@@ -1,5 +1,6 @@
 -- Requests a requeue or a discard of given parked entities, each up to a version. A later request replaces an earlier one. An entity
 -- that was released and parked again has another parking time, and is left out. A requeue starts the entity's retries afresh.
+-- While a limit of attempts is not used up, the next pause follows the event's count instead.
 -- The arrays are ordered by entity number.
 -- Reads: parked_entity by primary key · Writes: parked_entity, rebuild
 -- Locks: those rows, in the order of their entities as in park-entities.sql: no deadlock with an owner that parks several
@@ -14,7 +15,10 @@ with matching as materialized (
 ), requested as (
     update ${schema}.parked_entity b
        set wish = :action, asks = b.asks + 1, asked_at = pg_catalog.clock_timestamp(),
-           scheduled_retries = case when :action = 'REQUEUE' then 0 else b.scheduled_retries end,
+           scheduled_retries = case when :action <> 'REQUEUE' then b.scheduled_retries
+                                    when b.event_version = b.version and b.summary is null
+                                     and b.event_attempts < (select a.max_attempts from ${schema}.attachment a where a.no = b.attachment)
+                                    then b.event_attempts else 0 end,
            other_failures = case when :action = 'REQUEUE' then 0 else b.other_failures end,
            wish_up_to = m.up_to
       from matching m

@@ -163,7 +163,23 @@ abstract class EventOutcomeContract<T> extends QueueFixture<T> {
         assertThat(items()).containsExactly("billing 1 done", "mail 1 dead: broken");
 
         claims.discard(claimed);
+        assertThat(items()).containsExactly("billing 1 done", "mail 1 discarded: broken");
+
+        store.erasures().erase(List.of(AppendBuilder.asset("a")));
         assertThat(items()).containsExactly("billing 1 done", "mail 1 discarded");
+    }
+
+    @Test
+    void an_item_that_is_discarded_after_an_erasure_keeps_no_cause() {
+        long mail = registerAndEnqueue(InstanceSpec.of("mail"), ofA.subList(0, 1));
+        claims.hold(claim(mail, 1), FAILED);
+        List<Claim> claimed = claim(mail, 1);
+        claims.hold(claimed, FAILED);
+        store.erasures().erase(List.of(AppendBuilder.asset("a")));
+
+        claims.discard(claimed);
+
+        assertThat(items()).containsExactly("mail 1 discarded");
     }
 
     @Test
@@ -175,7 +191,7 @@ abstract class EventOutcomeContract<T> extends QueueFixture<T> {
         outcomes.discardItems(QUEUE, AppendBuilder.asset("a"), 2);
         claims.acknowledge(claim(mail, 1));
 
-        assertThat(items()).containsExactly("mail 2 discarded", "mail 3 done");
+        assertThat(items()).containsExactly("mail 2 discarded: broken", "mail 3 done");
     }
 
     @Test

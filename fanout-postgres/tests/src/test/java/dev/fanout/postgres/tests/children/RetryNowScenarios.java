@@ -32,7 +32,7 @@ abstract class RetryNowScenarios<T> extends MaxAttemptsFixture<T> {
     @Test
     @Tag("core")
     void the_outlook_follows_the_stored_limit_and_schedule() throws Exception {
-        start(withFallback(false, 3).retrySchedule(NEVER));
+        start(withFallback(false, 3).retrySchedule(NEVER, NEVER.multipliedBy(2)));
         append("7");
         ParkedEntity parked = awaitParked("7", 1);
         try (Fanout<T> tool = tool()) {
@@ -41,7 +41,7 @@ abstract class RetryNowScenarios<T> extends MaxAttemptsFixture<T> {
                     .contains(parked.lastTriedAt().plus(NEVER));
 
             tool.children().retryNow(CHILD, order("7"));
-            awaitOutlook(tool, "attempt 2 of 3, next retry in 60 min, then the fallback");
+            awaitOutlook(tool, "attempt 2 of 3, next retry in 2 h, then the fallback");
             assertThat(EngineAccess.of(tool.children()).requeueWarning(CHILD, order("7")))
                     .contains("attempt 3 of 3", "goes to the fallback");
 
