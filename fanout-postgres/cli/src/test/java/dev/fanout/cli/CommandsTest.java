@@ -158,7 +158,7 @@ class CommandsTest {
                 .doesNotContain("private");
         assertThat(run("parked show search asset a --payloads").exits(0).out()).contains("private");
         assertThat(run("trace asset a").exits(0).out())
-                .containsPattern("search +parked +0 +mapping rejects")
+                .containsPattern("search +parked +0 +fanout has given up.* mapping rejects")
                 .doesNotContain("private");
 
         app.causesById.clear();
