@@ -53,7 +53,8 @@
     </dependency>
     <dependency>
       <groupId>org.testcontainers</groupId>
-      <artifactId>testcontainers-postgresql</artifactId>
+      <artifactId>testcontainers</artifactId>
+      <version>${testcontainers.version}</version>
       <optional>true</optional>
     </dependency>
   </dependencies>

@@ -3,46 +3,69 @@ package dev.fanout.testkit;
 
 import java.util.ArrayList;
 import java.util.List;
-import org.testcontainers.postgresql.PostgreSQLContainer;
-import org.testcontainers.utility.DockerImageName;
+import org.testcontainers.DockerClientFactory;
+import org.testcontainers.containers.GenericContainer;
+import org.testcontainers.containers.wait.strategy.Wait;
 
-/** A server in a container. Only this class uses Testcontainers, which is an optional dependency. */
+/**
+ * A server in a container. Only this class uses Testcontainers, which is an optional dependency. It MUST use only what
+ * versions 1.21 and 2 share: their {@code PostgreSQLContainer} differs in its package and artifact.
+ */
 final class DockerPostgres implements PostgresServer {
 
-    private final PostgreSQLContainer container;
+    private static final int PORT = 5432;
 
-    private DockerPostgres(PostgreSQLContainer container) {
+    /** The user, the password and the database. */
+    private static final String NAME = "test";
+
+    private final GenericContainer<?> container;
+
+    private DockerPostgres(GenericContainer<?> container) {
         this.container = container;
     }
 
+    static boolean isAvailable() {
+        return DockerClientFactory.instance().isDockerAvailable();
+    }
+
     static DockerPostgres start(String image, Durability durability) {
+        if (!isAvailable()) {
+            throw new IllegalStateException(
+                    "fanout.test.postgres is 'docker', but Testcontainers finds no Docker daemon;"
+                            + " its log says where it looked. Start Docker, or set the property to auto or embedded.");
+        }
         List<String> command = new ArrayList<>(List.of("postgres", "-c", "max_connections=200"));
         durability.settings().forEach((name, value) -> command.addAll(List.of("-c", name + "=" + value)));
-        DockerImageName name = DockerImageName.parse(image).asCompatibleSubstituteFor("postgres");
-        PostgreSQLContainer container = new PostgreSQLContainer(name).withCommand(command.toArray(String[]::new));
+        GenericContainer<?> container = new GenericContainer<>(image)
+                .withEnv("POSTGRES_USER", NAME)
+                .withEnv("POSTGRES_PASSWORD", NAME)
+                .withEnv("POSTGRES_DB", NAME)
+                .withExposedPorts(PORT)
+                .withCommand(command.toArray(String[]::new))
+                // The image starts the server twice, and the first one only initializes the database.
+                .waitingFor(Wait.forLogMessage(".*database system is ready to accept connections.*\\s", 2));
         container.start();
         return new DockerPostgres(container);
     }
 
     @Override
     public String jdbcUrl(String database) {
-        return "jdbc:postgresql://" + container.getHost() + ":"
-                + container.getMappedPort(PostgreSQLContainer.POSTGRESQL_PORT) + "/" + database;
+        return "jdbc:postgresql://" + container.getHost() + ":" + container.getMappedPort(PORT) + "/" + database;
     }
 
     @Override
     public String user() {
-        return container.getUsername();
+        return NAME;
     }
 
     @Override
     public String password() {
-        return container.getPassword();
+        return NAME;
     }
 
     @Override
     public String maintenanceDatabase() {
-        return container.getDatabaseName();
+        return NAME;
     }
 
     @Override

@@ -5,6 +5,7 @@ import dev.fanout.Fanout;
 import dev.fanout.Status;
 import dev.fanout.internal.bridge.EngineAccess;
 import dev.fanout.testkit.internal.SearchIndexes;
+import dev.fanout.testkit.internal.TestProperty;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -18,6 +19,10 @@ import org.junit.jupiter.api.function.Executable;
 public final class Drained {
 
     private static final Duration POLL_INTERVAL = Duration.ofMillis(20);
+
+    static {
+        TestProperty.setIfAbsent();
+    }
 
     private Drained() {}
 

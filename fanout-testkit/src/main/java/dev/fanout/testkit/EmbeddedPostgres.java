@@ -8,6 +8,7 @@ import dev.fanout.testkit.internal.PostgresSource;
 import dev.fanout.testkit.internal.ScratchDirectory;
 import dev.fanout.testkit.internal.SharedMemory;
 import dev.fanout.testkit.internal.Signal;
+import dev.fanout.testkit.internal.TestProperty;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.LinkedHashMap;
@@ -337,6 +338,7 @@ public final class EmbeddedPostgres implements PostgresServer {
          * @throws IllegalStateException if the server does not start; the message includes its log
          */
         public EmbeddedPostgres start() {
+            TestProperty.setIfAbsent();
             Launcher launcher = Launcher.forPostgres();
             PostgresBinaries binaries =
                     bin == null ? PostgresBinaries.find(launcher) : PostgresBinaries.installed(bin, launcher);

@@ -15,13 +15,17 @@ import org.postgresql.ds.PGSimpleDataSource;
  * <li>The server at {@code fanout.test.jdbcUrl}, if set: {@code jdbc:postgresql://host/db?user=..&password=..}. The
  * user must be allowed to create databases. The server's settings are not changed.
  * <li>A container of the image {@code fanout.test.postgres.image} (default {@code postgres:17}), if {@code
- * fanout.test.postgres} is {@code docker}. With {@code auto} (the default), a container is used if Testcontainers is on
- * the class path and a Docker daemon responds; if it fails to start, the embedded server is used.
+ * fanout.test.postgres} is {@code docker}. With {@code auto} (the default), a container is used if Testcontainers 1.21
+ * or 2 is on the class path and finds a Docker daemon; if it fails to start, the embedded server is used.
  * <li>{@link EmbeddedPostgres}, from binaries on the class path. The value {@code embedded} selects it explicitly.
+ * It does not run on Windows.
  * </ol>
  *
  * <p>Each setting is read from a system property, then from the environment ({@code FANOUT_TEST_JDBC_URL}, {@code
  * FANOUT_TEST_POSTGRES}, {@code FANOUT_TEST_POSTGRES_IMAGE}). Servers are thread-safe.
+ *
+ * <p>Starting a server sets the system property {@code dev.fanout.test} to {@code true}, unless it has a value. fanout
+ * then accepts a schema-only copy, and does not report emptied tables as {@code data_lost}.
  */
 public sealed interface PostgresServer extends AutoCloseable
         permits EmbeddedPostgres, DockerPostgres, ExternalPostgres {

@@ -2,6 +2,7 @@
 package dev.fanout.testkit;
 
 import dev.fanout.testkit.internal.PostgresSource;
+import dev.fanout.testkit.internal.TestProperty;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -13,6 +14,7 @@ final class Servers {
     private Servers() {}
 
     static PostgresServer start(PostgresSource source, Durability durability) {
+        TestProperty.setIfAbsent();
         return switch (source.kind()) {
             case JDBC_URL -> new ExternalPostgres(source.value());
             case DOCKER -> DockerPostgres.start(source.value(), durability);
@@ -21,14 +23,19 @@ final class Servers {
         };
     }
 
-    /** Falls back to the embedded server, because a running daemon may still be unable to pull the image. */
+    /** Falls back to the embedded server, because nobody asked for Docker, and a daemon may be unable to pull an image. */
     private static PostgresServer container(String image, Durability durability) {
         try {
-            return DockerPostgres.start(image, durability);
-        } catch (RuntimeException noContainer) {
+            // Inside the try, because Testcontainers starts a container of its own when it finds a daemon.
+            if (DockerPostgres.isAvailable()) {
+                return DockerPostgres.start(image, durability);
+            }
+            LOG.info("Testcontainers finds no Docker, so the embedded PostgreSQL is used;"
+                    + " fanout.test.postgres=embedded skips the search");
+        } catch (RuntimeException | LinkageError noContainer) {
             LOG.warn("image={} cannot be started; falling back to the embedded PostgreSQL", image, noContainer);
-            return embedded(durability);
         }
+        return embedded(durability);
     }
 
     private static PostgresServer embedded(Durability durability) {

@@ -42,9 +42,13 @@ public record Launcher(List<String> prefix, boolean asNobody) {
     /**
      * Returns the first launcher for PostgreSQL that works on this machine.
      *
-     * @throws IllegalStateException if the JVM runs as root and cannot drop privileges
+     * @throws IllegalStateException on Windows, or if the JVM runs as root and cannot drop privileges
      */
     public static Launcher forPostgres() {
+        if (System.getProperty("os.name").startsWith("Windows")) {
+            throw new IllegalStateException("The embedded PostgreSQL does not run on Windows. Start Docker and add"
+                    + " org.testcontainers:testcontainers to the tests, or set -Dfanout.test.jdbcUrl.");
+        }
         if (!isLinux()) {
             return PLAIN;
         }

@@ -6,7 +6,6 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Properties;
-import java.util.function.BooleanSupplier;
 
 /**
  * The source of the PostgreSQL server for tests.
@@ -32,10 +31,12 @@ public record PostgresSource(Kind kind, String value) {
     private static final String IMAGE = "fanout.test.postgres.image";
     private static final String BIN = "fanout.test.postgres.bin";
     private static final String DEFAULT_IMAGE = "postgres:17";
+    private static final String TESTCONTAINERS = "org/testcontainers/DockerClientFactory.class";
 
-    /** Returns the source selected by system properties and the environment. Probes for Docker only if necessary. */
+    /** Returns the source selected by system properties and the environment. */
     public static PostgresSource chosen() {
-        return choose(System.getProperties(), System.getenv(), DockerDaemon::isUsable);
+        boolean testcontainers = PostgresSource.class.getClassLoader().getResource(TESTCONTAINERS) != null;
+        return choose(System.getProperties(), System.getenv(), testcontainers);
     }
 
     /** The directory of installed programs that this run's properties or environment name for embedded servers. */
@@ -43,7 +44,7 @@ public record PostgresSource(Kind kind, String value) {
         return new Settings(System.getProperties(), System.getenv()).bin().map(Path::of);
     }
 
-    static PostgresSource choose(Properties properties, Map<String, String> environment, BooleanSupplier docker) {
+    static PostgresSource choose(Properties properties, Map<String, String> environment, boolean testcontainers) {
         Settings settings = new Settings(properties, environment);
         Optional<String> url = settings.find(URL, "FANOUT_TEST_JDBC_URL");
         if (url.isPresent()) {
@@ -53,10 +54,14 @@ public record PostgresSource(Kind kind, String value) {
         Kind kind = switch (source.toLowerCase(Locale.ROOT)) {
             case "docker" -> Kind.DOCKER;
             case "embedded" -> Kind.EMBEDDED;
-            case "auto" -> settings.bin().isEmpty() && docker.getAsBoolean() ? Kind.DOCKER_OR_EMBEDDED : Kind.EMBEDDED;
+            case "auto" -> settings.bin().isEmpty() && testcontainers ? Kind.DOCKER_OR_EMBEDDED : Kind.EMBEDDED;
             default ->
                 throw new IllegalStateException(SOURCE + " is '" + source + "'; it must be auto, docker or embedded.");
         };
+        if (kind == Kind.DOCKER && !testcontainers) {
+            throw new IllegalStateException(SOURCE + " is 'docker', but Testcontainers is not on the class path. Add"
+                    + " org.testcontainers:testcontainers to the tests.");
+        }
         String image = kind == Kind.EMBEDDED
                 ? ""
                 : settings.find(IMAGE, "FANOUT_TEST_POSTGRES_IMAGE").orElse(DEFAULT_IMAGE);

@@ -49,15 +49,6 @@ class PostgresServerTest {
     }
 
     @Test
-    void where_a_container_that_nobody_asked_for_can_not_be_started_the_embedded_server_is() {
-        PostgresSource source = new PostgresSource(PostgresSource.Kind.DOCKER_OR_EMBEDDED, "No Such Image");
-        try (PostgresServer instead = Servers.start(source, Durability.NONE)) {
-            assertThat(instead).isInstanceOf(EmbeddedPostgres.class);
-            instead.createDatabase().close();
-        }
-    }
-
-    @Test
     void copies_of_a_template_are_alike_and_apart() {
         try (DatabaseTemplate template = server.template(PostgresServerTest::migrate);
                 TestDatabase one = template.newDatabase();

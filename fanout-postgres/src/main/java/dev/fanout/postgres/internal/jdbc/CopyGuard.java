@@ -21,6 +21,9 @@ import org.slf4j.LoggerFactory;
  */
 public final class CopyGuard {
 
+    /** The system property that declares the JVM a test, which may use a copy without rows and may empty the tables. */
+    public static final String TEST_PROPERTY = "dev.fanout.test";
+
     private static final Logger LOG = LoggerFactory.getLogger(CopyGuard.class);
 
     private final SchemaName schema;
@@ -80,7 +83,7 @@ public final class CopyGuard {
     private void rejectIfFound(Connection connection, String statement, boolean refuse) throws SQLException {
         try (PreparedStatement query = connection.prepareStatement(statements.get(statement));
                 ResultSet row = query.executeQuery()) {
-            if (row.next() && !(row.getBoolean("permanent") && TestRuns.isActive())) {
+            if (row.next() && !(row.getBoolean("permanent") && Boolean.getBoolean(TEST_PROPERTY))) {
                 rejectIf(row.getString("reason"), refuse && row.getBoolean("permanent"));
             }
         }

@@ -9,13 +9,13 @@ import dev.fanout.internal.store.Declaration;
 import dev.fanout.internal.store.EmptiedSchemas;
 import dev.fanout.internal.store.Layout;
 import dev.fanout.postgres.SqlFailedException;
+import dev.fanout.postgres.internal.jdbc.CopyGuard;
 import dev.fanout.postgres.internal.jdbc.EventRowMapper;
 import dev.fanout.postgres.internal.jdbc.MultiResults;
 import dev.fanout.postgres.internal.jdbc.NamedStatement;
 import dev.fanout.postgres.internal.jdbc.ProblemParameters;
 import dev.fanout.postgres.internal.jdbc.SqlFailures;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
-import dev.fanout.postgres.internal.jdbc.TestRuns;
 import dev.fanout.postgres.internal.topology.LayoutRegistry;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
@@ -104,7 +104,7 @@ public final class EmptiedSchema implements EmptiedSchemas {
         context.connectionRunner().requireNoCopy(false);
         State state = read();
         // New appends and pruning remove the evidence of this loss.
-        if (state.lostEvents() && !state.needsRecovery() && !TestRuns.isActive()) {
+        if (state.lostEvents() && !state.needsRecovery() && !Boolean.getBoolean(CopyGuard.TEST_PROPERTY)) {
             context.connectionRunner()
                     .autocommit("recording a loss", connection -> recordLoss(connection, "events or entities"));
         }
@@ -185,7 +185,7 @@ public final class EmptiedSchema implements EmptiedSchemas {
         if (state.lacksHistory()) {
             restoreHistory(connection, state);
         }
-        boolean outsideTest = !TestRuns.isActive();
+        boolean outsideTest = !Boolean.getBoolean(CopyGuard.TEST_PROPERTY);
         boolean first;
         try (PreparedStatement begin = prepared(connection, "schema/begin-after-emptying")) {
             begin.setInt(1, context.highestIncarnation().get());
@@ -242,7 +242,8 @@ public final class EmptiedSchema implements EmptiedSchemas {
         if (found.needsRecovery()) {
             LOG.warn(
                     "schema={} was emptied, so fanout has registered its streams and children again; earlier events are lost,"
-                            + " and self-gated children are marked to be rebuilt. Outside a test, restore a backup",
+                            + " and self-gated children are marked to be rebuilt. Outside a test, restore a backup."
+                            + " A test without fanout's testkit needs -Ddev.fanout.test=true",
                     context.schema().value());
         }
         if (context.isOtherRecovery(state.recoveredAt())) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.testkit.spring;
 
+import dev.fanout.testkit.internal.TestProperty;
 import java.util.List;
 import org.springframework.beans.factory.support.BeanDefinitionRegistry;
 import org.springframework.beans.factory.support.RootBeanDefinition;
@@ -11,12 +12,16 @@ import org.springframework.test.context.ContextCustomizer;
 import org.springframework.test.context.ContextCustomizerFactory;
 import org.springframework.test.context.MergedContextConfiguration;
 
-/** Adds {@link FanoutTester} to every test context, so that tests on a database of their own can use it too. */
+/**
+ * Adds {@link FanoutTester} to every test context, so that tests on a database of their own can use it too. Declares the
+ * JVM a test before the context starts an engine.
+ */
 final class TesterCustomizerFactory implements ContextCustomizerFactory {
 
     @Override
     public ContextCustomizer createContextCustomizer(
             Class<?> testClass, List<ContextConfigurationAttributes> attributes) {
+        TestProperty.setIfAbsent();
         return new Customizer();
     }
 

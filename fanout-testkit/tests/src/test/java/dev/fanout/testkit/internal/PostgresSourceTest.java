@@ -14,52 +14,49 @@ class PostgresSourceTest {
     @Test
     void a_url_wins_over_everything() {
         Properties properties = properties("fanout.test.postgres", "docker");
-        assertThat(PostgresSource.choose(
-                        properties, Map.of("FANOUT_TEST_JDBC_URL", "jdbc:x"), PostgresSourceTest::neverAsked))
+        assertThat(PostgresSource.choose(properties, Map.of("FANOUT_TEST_JDBC_URL", "jdbc:x"), true))
                 .isEqualTo(new PostgresSource(Kind.JDBC_URL, "jdbc:x"));
     }
 
     @Test
     void a_property_wins_over_the_environment() {
         Properties properties = properties("fanout.test.jdbcUrl", "jdbc:property");
-        assertThat(PostgresSource.choose(
-                        properties, Map.of("FANOUT_TEST_JDBC_URL", "jdbc:env"), PostgresSourceTest::neverAsked))
+        assertThat(PostgresSource.choose(properties, Map.of("FANOUT_TEST_JDBC_URL", "jdbc:env"), true))
                 .isEqualTo(new PostgresSource(Kind.JDBC_URL, "jdbc:property"));
     }
 
     @Test
-    void docker_is_used_unasked_if_a_daemon_answers() {
-        assertThat(PostgresSource.choose(new Properties(), Map.of(), () -> true))
+    void docker_is_tried_by_default_if_testcontainers_is_on_the_class_path() {
+        assertThat(PostgresSource.choose(new Properties(), Map.of(), true))
                 .isEqualTo(new PostgresSource(Kind.DOCKER_OR_EMBEDDED, "postgres:17"));
-        assertThat(PostgresSource.choose(new Properties(), Map.of(), () -> false))
+        assertThat(PostgresSource.choose(new Properties(), Map.of(), false))
                 .isEqualTo(new PostgresSource(Kind.EMBEDDED, ""));
     }
 
     @Test
-    void what_is_said_is_done_without_asking_for_a_daemon() {
+    void a_named_source_is_used_without_a_fallback() {
         assertThat(PostgresSource.choose(
                         properties("fanout.test.postgres", "docker"),
                         Map.of("FANOUT_TEST_POSTGRES_IMAGE", "postgres:18"),
-                        PostgresSourceTest::neverAsked))
+                        true))
                 .isEqualTo(new PostgresSource(Kind.DOCKER, "postgres:18"));
-        assertThat(PostgresSource.choose(
-                                new Properties(),
-                                Map.of("FANOUT_TEST_POSTGRES", "embedded"),
-                                PostgresSourceTest::neverAsked)
+        assertThat(PostgresSource.choose(new Properties(), Map.of("FANOUT_TEST_POSTGRES", "embedded"), true)
                         .kind())
                 .isEqualTo(Kind.EMBEDDED);
     }
 
     @Test
-    void another_word_is_refused_with_the_known_ones() {
-        assertThatThrownBy(() -> PostgresSource.choose(
-                        properties("fanout.test.postgres", "podman"), Map.of(), PostgresSourceTest::neverAsked))
-                .hasMessageContaining("'podman'")
-                .hasMessageContaining("auto, docker or embedded");
+    void docker_without_testcontainers_is_refused_with_the_artifact() {
+        assertThatThrownBy(() -> PostgresSource.choose(properties("fanout.test.postgres", "docker"), Map.of(), false))
+                .isInstanceOf(IllegalStateException.class)
+                .hasMessageContaining("org.testcontainers:testcontainers");
     }
 
-    private static boolean neverAsked() {
-        throw new AssertionError("The daemon was asked for");
+    @Test
+    void another_word_is_refused_with_the_known_ones() {
+        assertThatThrownBy(() -> PostgresSource.choose(properties("fanout.test.postgres", "podman"), Map.of(), true))
+                .hasMessageContaining("'podman'")
+                .hasMessageContaining("auto, docker or embedded");
     }
 
     private static Properties properties(String name, String value) {

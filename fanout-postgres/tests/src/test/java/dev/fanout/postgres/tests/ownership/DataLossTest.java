@@ -2,6 +2,7 @@
 package dev.fanout.postgres.tests.ownership;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 
 import dev.fanout.Appended;
 import dev.fanout.Applied;
@@ -115,7 +116,7 @@ class DataLossTest {
         assertThat(fanout.awaitApplied(child, appended, Engines.PATIENCE)).isEqualTo(Applied.APPLIED);
     }
 
-    /** Delivers one event, in a JVM that runs no test. */
+    /** Delivers one event. JUnit is on its stack, but only the system property makes a JVM a test. */
     static final class Application {
 
         private Application() {}
@@ -125,10 +126,12 @@ class DataLossTest {
             source.setUrl(arguments[0]);
             source.setUser(arguments[1]);
             source.setPassword(arguments[2]);
-            try (Fanout<Connection> fanout = service(source, "search")) {
-                fanout.start();
-                deliver(fanout, "search");
-            }
+            assertDoesNotThrow(() -> {
+                try (Fanout<Connection> fanout = service(source, "search")) {
+                    fanout.start();
+                    deliver(fanout, "search");
+                }
+            });
         }
     }
 }
