@@ -41,17 +41,11 @@
       <groupId>com.zaxxer</groupId>
       <artifactId>HikariCP</artifactId>
     </dependency>
-    <!--
-      For FanoutCallback. An application may also rely on this dependency for its own migrations.
-      UnusedFlywayRemover stops Spring Boot 3 from running Flyway in an application that does not use it.
-    -->
+    <!-- for FanoutCallback alone -->
     <dependency>
       <groupId>org.flywaydb</groupId>
       <artifactId>flyway-core</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>org.flywaydb</groupId>
-      <artifactId>flyway-database-postgresql</artifactId>
+      <optional>true</optional>
     </dependency>
     <!--
       An empty jar whose version Spring Boot manages. On Boot 3.5, where Jackson 3 cannot link against the pinned

@@ -38,6 +38,16 @@
       <groupId>dev.fanout</groupId>
       <artifactId>fanout-harness</artifactId>
     </dependency>
+    <!-- TriggerCost installs an older schema as its baseline. -->
+    <dependency>
+      <groupId>org.flywaydb</groupId>
+      <artifactId>flyway-core</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.flywaydb</groupId>
+      <artifactId>flyway-database-postgresql</artifactId>
+      <scope>runtime</scope>
+    </dependency>
     <!-- the compiler warns of annotations on PGConnection that it can't read -->
     <dependency>
       <groupId>org.checkerframework</groupId>

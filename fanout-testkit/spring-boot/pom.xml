@@ -21,7 +21,6 @@
     <hibernate.version>6.6.33.Final</hibernate.version>
     <jpa.version>3.1.0</jpa.version>
     <jackson2.version>2.19.2</jackson2.version>
-    <flyway.version>11.7.2</flyway.version>
     <hikaricp.version>6.3.3</hikaricp.version>
     <enforcer.skip>true</enforcer.skip>
   </properties>

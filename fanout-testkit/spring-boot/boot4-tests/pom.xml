@@ -20,7 +20,6 @@
     <spring.version>7.1.0</spring.version>
     <jackson2.version>2.21.8</jackson2.version>
     <jackson3.version>3.1.8</jackson3.version>
-    <flyway.version>12.11.0</flyway.version>
     <junit.version>6.1.3</junit.version>
     <enforcer.skip>true</enforcer.skip>
   </properties>

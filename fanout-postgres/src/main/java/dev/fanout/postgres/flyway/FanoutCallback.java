@@ -27,6 +27,9 @@ import org.jspecify.annotations.Nullable;
  * locks and history of {@code fanout migrate}. After them, it grants the application's role the privileges to run fanout, so a
  * migration may create that role.
  *
+ * <p>The application must declare {@code flyway-core} and {@code flyway-database-postgresql}. Flyway drops this callback if the
+ * package {@code db.callback} holds another one. Move that class to another package, and pass both to {@code callbacks}.
+ *
  * <p>In Spring Boot, set {@code fanout.migration=flyway}. Do not declare this class as a bean: Spring cannot inspect it with
  * the Flyway version of Boot 3.5.
  */

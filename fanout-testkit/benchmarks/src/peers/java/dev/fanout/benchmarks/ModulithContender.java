@@ -120,7 +120,7 @@ final class ModulithContender implements Contender {
                     .properties(
                             "spring.modulith.events.jdbc.schema-initialization.enabled=true",
                             "fanout.enabled=false",
-                            // Flyway is on the class path only because of fanout.
+                            // Flyway is on the class path only for another benchmark.
                             "spring.flyway.enabled=false")
                     .properties(tuning())
                     .initializers((GenericApplicationContext beans) -> register(beans))

@@ -11,11 +11,14 @@ import dev.fanout.spring.boot.autoconfigure.FanoutFlywayAutoConfiguration;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
 import java.io.IOException;
+import java.net.URL;
+import java.net.URLClassLoader;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import javax.sql.DataSource;
+import javax.tools.ToolProvider;
 import org.flywaydb.core.Flyway;
 import org.flywaydb.core.api.callback.Callback;
 import org.junit.jupiter.api.AfterEach;
@@ -142,10 +145,64 @@ class FlywayMigrationTest {
     }
 
     @Test
+    void a_callback_in_the_package_db_callback_runs_beside_fanouts(@TempDir Path folder) throws IOException {
+        try (URLClassLoader loader = withScannedCallback(folder)) {
+            withFlyway()
+                    .withClassLoader(loader)
+                    .run(context -> assertThat(context).hasNotFailed());
+        }
+
+        assertThat(database.number("select count(*) from events.outbox")).isOne();
+        assertThat(database.number("select count(to_regclass('shop.audited'))")).isOne();
+    }
+
+    @Test
+    void with_several_flyway_beans_the_refusal_names_the_package_db_callback(@TempDir Path folder) throws IOException {
+        Files.delete(migrations.resolve("V1__import.sql"));
+        try (URLClassLoader loader = withScannedCallback(folder)) {
+            runner().withClassLoader(loader)
+                    .withUserConfiguration(OwnFlyway.class)
+                    .withBean("reports", Flyway.class, () -> Flyway.configure().load())
+                    .run(context -> assertThat(context)
+                            .getFailure()
+                            .hasMessageContaining("move your callbacks out of the package db.callback"));
+        }
+    }
+
+    @Test
     void the_default_mode_adds_no_callback() {
         new ApplicationContextRunner()
                 .withConfiguration(AutoConfigurations.of(FanoutFlywayAutoConfiguration.class))
                 .run(context -> assertThat(context).doesNotHaveBean(Callback.class));
+    }
+
+    /** Compiles the callback here, because on the tests' class path it would reach every Flyway. */
+    private static URLClassLoader withScannedCallback(Path folder) throws IOException {
+        Path source = Files.createDirectories(folder.resolve("db/callback")).resolve("Audit.java");
+        Files.writeString(source, """
+                package db.callback;
+                import org.flywaydb.core.api.callback.*;
+                public class Audit extends BaseCallback {
+                    public void handle(Event event, Context context) {
+                        try (var statement = context.getConnection().createStatement()) {
+                            if (event == Event.AFTER_MIGRATE) statement.execute("create table shop.audited ()");
+                        } catch (java.sql.SQLException e) {
+                            throw new IllegalStateException(e);
+                        }
+                    }
+                }
+                """);
+        assertThat(ToolProvider.getSystemJavaCompiler()
+                        .run(
+                                null,
+                                null,
+                                null,
+                                "-proc:none",
+                                "-cp",
+                                System.getProperty("java.class.path"),
+                                source.toString()))
+                .isZero();
+        return new URLClassLoader(new URL[] {folder.toUri().toURL()}, Flyway.class.getClassLoader());
     }
 
     /** Boot 4's Flyway module is not on this class path, so the application defines Flyway there. HostsTest uses that module. */

@@ -13,7 +13,8 @@ public final class MissingPrivilegeErrors {
     /** Ends a refusal with the remedy that needs no DBA. */
     private static final String FLYWAY_REMEDY =
             ". Alternatively, let the application's Flyway migrate the schema and grant"
-                    + " the privileges: set fanout.migration=flyway in Spring Boot, or add FanoutCallback to Flyway";
+                    + " the privileges: set fanout.migration=flyway in Spring Boot, or add FanoutCallback to Flyway"
+                    + " and move your callbacks out of the package db.callback, where they make Flyway drop all others";
 
     private MissingPrivilegeErrors() {}
 

@@ -158,7 +158,8 @@ public final class FanoutAutoConfiguration {
                 ? new StartRefusedException(
                         "fanout.migration is flyway, but Flyway has not prepared fanout's schema for this role: check that"
                                 + " Flyway is enabled (Spring Boot 4 needs spring-boot-starter-flyway) and connects to fanout's"
-                                + " database. If you configure Flyway or its callbacks yourself, add the bean fanoutFlywayCallback",
+                                + " database. If you configure Flyway or its callbacks yourself, add the bean fanoutFlywayCallback,"
+                                + " and move your callbacks out of the package db.callback, where they make Flyway drop all others",
                         failure)
                 : failure;
     }

@@ -138,7 +138,7 @@ class FlywayCallbackTest {
                 .migrate();
         assertThatThrownBy(() -> runAsApplication("fanout"))
                 .isInstanceOf(StartRefusedException.class)
-                .hasMessageContainingAll("fanout.migration=flyway", "FanoutCallback");
+                .hasMessageContainingAll("fanout.migration=flyway", "FanoutCallback", "out of the package db.callback");
 
         assertThat(flyway().callbacks(callback()).load().migrate().migrationsExecuted)
                 .isZero();

@@ -2,6 +2,7 @@
 package dev.fanout.spring.boot.hosts;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dev.fanout.testkit.FanoutTest;
@@ -73,6 +74,17 @@ class HostsTest {
         deliver("boot3", "starter-flyway", BASELINE, FROM_ZERO, "--spring.flyway.locations=classpath:db/custom");
 
         assertThat(otherTables()).containsExactly("custom_location", "flyway_schema_history");
+    }
+
+    /** These applications get no Flyway through fanout. */
+    @ParameterizedTest
+    @CsvSource({
+        "boot3, library, --spring.flyway.locations=classpath:db/custom",
+        "boot4, starter, --fanout.migration=flyway"
+    })
+    void an_application_that_needs_flyway_is_refused_without_it(String boot, String host, String argument) {
+        assertThatThrownBy(() -> deliver(boot, host, argument))
+                .hasMessageContaining("add org.flywaydb:flyway-core and org.flywaydb:flyway-database-postgresql");
     }
 
     @Test
