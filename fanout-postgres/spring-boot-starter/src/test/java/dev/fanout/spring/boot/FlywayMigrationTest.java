@@ -152,7 +152,7 @@ class FlywayMigrationTest {
                     .run(context -> assertThat(context).hasNotFailed());
         }
 
-        assertThat(database.number("select count(*) from events.outbox")).isOne();
+        assertThat(database.column("select name from events.stream")).containsExactly("orders");
         assertThat(database.number("select count(to_regclass('shop.audited'))")).isOne();
     }
 
