@@ -6,6 +6,7 @@
  */
 open module dev.fanout.core {
     requires org.slf4j;
+    requires tools.jackson.core;
     requires tools.jackson.databind;
     requires static com.fasterxml.jackson.databind;
     requires static org.jspecify;

@@ -7,6 +7,7 @@ open module dev.fanout.postgres {
     requires com.zaxxer.hikari;
     requires org.postgresql.jdbc;
     requires org.slf4j;
+    requires tools.jackson.core;
     requires static flyway.core;
     requires static jakarta.persistence;
     requires static org.jspecify;

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout;
 
+import dev.fanout.internal.bridge.JsonText;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import tools.jackson.core.JsonParser;
 
 /**
  * Parses the path of a filter condition: {@code payload}, then 1 to 16 steps. A step is {@code .name}, or a JSON string
@@ -51,7 +53,7 @@ final class FilterPath {
     private static String unquoted(String json, String path) {
         String key;
         try {
-            key = new JsonReader(json).string();
+            key = JsonText.read(json, JsonParser::getString);
         } catch (CodecException malformed) {
             throw invalid(path);
         }

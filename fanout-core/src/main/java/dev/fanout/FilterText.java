@@ -3,10 +3,13 @@ package dev.fanout;
 
 import dev.fanout.Filter.Condition;
 import dev.fanout.Filter.Operator;
+import dev.fanout.internal.bridge.JsonText;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
 
 /**
  * The JSON form of a filter. Members may come in any order, because {@code jsonb} reorders them. An unknown member is
@@ -46,14 +49,15 @@ record FilterText(List<String> types, List<Condition> conditions) {
     /** Parses a filter; throws {@link IllegalArgumentException} if it is malformed. */
     static FilterText parse(String json) {
         try {
-            return new Parser(new JsonReader(json)).filter();
+            return JsonText.read(json, parser -> new Parser(parser).filter());
         } catch (CodecException malformed) {
             throw new IllegalArgumentException(
                     "not a filter: " + Texts.oneLine(json, 300) + ": " + malformed.getMessage(), malformed);
         }
     }
 
-    private record Parser(JsonReader json) {
+    /** Each method starts at the first token of its value, and stops at the last. */
+    private record Parser(JsonParser json) {
 
         FilterText filter() {
             List<String> types = new ArrayList<>();
@@ -61,27 +65,25 @@ record FilterText(List<String> types, List<Condition> conditions) {
             members(name -> {
                 switch (name) {
                     case "type" -> {
-                        if (json.peek() == '[') {
-                            elements(() -> types.add(json.string()));
+                        if (json.isExpectedStartArrayToken()) {
+                            elements(() -> types.add(string()));
                         } else {
-                            types.add(json.string());
+                            types.add(string());
                         }
-                        if (types.isEmpty()) {
-                            throw json.malformed("a type expected; leave 'type' out for any");
-                        }
+                        JsonText.require(!types.isEmpty(), json, "a type expected; leave 'type' out for any");
                     }
                     case "where" -> {
-                        if (json.peek() == '[') {
+                        if (json.isExpectedStartArrayToken()) {
                             elements(() -> conditions.add(condition()));
                         } else {
                             members(path ->
                                     conditions.add(new Condition(path, Operator.EQUALS, List.of(Literals.read(json)))));
                         }
                     }
-                    default -> throw json.malformed("'type' or 'where' expected, not " + Texts.quoted(name));
+                    default -> throw JsonText.malformed(json, "'type' or 'where' expected, not " + Texts.quoted(name));
                 }
             });
-            json.expectEnd();
+            JsonText.require(json.nextToken() == null, json, "nothing more expected");
             return new FilterText(types, conditions);
         }
 
@@ -89,57 +91,51 @@ record FilterText(List<String> types, List<Condition> conditions) {
             ConditionParts conditionParts = new ConditionParts();
             members(name -> {
                 switch (name) {
-                    case "path" -> conditionParts.path = json.string();
+                    case "path" -> conditionParts.path = string();
                     case "equals" ->
-                        conditionParts.compares(this, Operator.EQUALS).add(Literals.read(json));
+                        conditionParts.compares(json, Operator.EQUALS).add(Literals.read(json));
                     case "in" -> {
-                        List<String> values = conditionParts.compares(this, Operator.IN);
+                        List<String> values = conditionParts.compares(json, Operator.IN);
                         elements(() -> values.add(Literals.read(json)));
                     }
                     case "exists" -> {
-                        conditionParts.compares(this, Operator.EXISTS);
-                        if (!json.literal().equals("true")) {
-                            throw json.malformed("'true' expected after 'exists'");
-                        }
+                        conditionParts.compares(json, Operator.EXISTS);
+                        expect(JsonToken.VALUE_TRUE, "'true' expected after 'exists'");
                     }
                     default ->
-                        throw json.malformed("'path', 'equals', 'in' or 'exists' expected, not " + Texts.quoted(name));
+                        throw JsonText.malformed(
+                                json, "'path', 'equals', 'in' or 'exists' expected, not " + Texts.quoted(name));
                 }
             });
             if (conditionParts.path == null || conditionParts.operator == null) {
-                throw json.malformed("a condition needs 'path' and one of 'equals', 'in' and 'exists'");
+                throw JsonText.malformed(json, "a condition needs 'path' and one of 'equals', 'in' and 'exists'");
             }
             return new Condition(conditionParts.path, conditionParts.operator, conditionParts.values);
         }
 
-        private void members(Member each) {
-            json.expect('{');
-            if (json.take('}')) {
-                return;
+        private String string() {
+            expect(JsonToken.VALUE_STRING, "a string expected");
+            return json.getString();
+        }
+
+        private void members(java.util.function.Consumer<String> each) {
+            expect(JsonToken.START_OBJECT, "'{' expected");
+            for (String name = json.nextName(); name != null; name = json.nextName()) {
+                json.nextToken();
+                each.accept(name);
             }
-            do {
-                String name = json.string();
-                json.expect(':');
-                each.read(name);
-            } while (json.take(','));
-            json.expect('}');
         }
 
         private void elements(Runnable each) {
-            json.expect('[');
-            if (json.take(']')) {
-                return;
-            }
-            do {
+            expect(JsonToken.START_ARRAY, "'[' expected");
+            while (json.nextToken() != JsonToken.END_ARRAY) {
                 each.run();
-            } while (json.take(','));
-            json.expect(']');
+            }
         }
-    }
 
-    @FunctionalInterface
-    private interface Member {
-        void read(String name);
+        private void expect(JsonToken token, String why) {
+            JsonText.require(json.hasToken(token), json, why);
+        }
     }
 
     private static final class ConditionParts {
@@ -147,10 +143,8 @@ record FilterText(List<String> types, List<Condition> conditions) {
         private @Nullable String path;
         private @Nullable Operator operator;
 
-        List<String> compares(Parser parser, Operator how) {
-            if (operator != null) {
-                throw parser.json.malformed("a condition has one of 'equals', 'in' and 'exists', not two");
-            }
+        List<String> compares(JsonParser json, Operator how) {
+            JsonText.require(operator == null, json, "a condition has one of 'equals', 'in' and 'exists', not two");
             operator = how;
             return values;
         }

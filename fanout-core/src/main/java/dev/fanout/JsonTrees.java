@@ -1,12 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout;
 
+import dev.fanout.internal.bridge.JsonText;
 import java.math.BigDecimal;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
 
 /** Reads JSON into mutable maps and lists. A codec would read decimals as doubles, which lose digits. */
 final class JsonTrees {
@@ -14,55 +17,40 @@ final class JsonTrees {
     private JsonTrees() {}
 
     static Map<String, Object> readObject(String json) {
-        JsonReader reader = new JsonReader(json);
-        if (reader.peek() != '{') {
-            throw new CodecException("the payload is not a JSON object: use Upcaster.of or Upcaster.ofJson", null);
-        }
-        return object(reader);
+        return JsonText.read(json, parser -> {
+            if (!parser.isExpectedStartObjectToken()) {
+                throw new CodecException("the payload is not a JSON object: use Upcaster.of or Upcaster.ofJson", null);
+            }
+            return object(parser);
+        });
     }
 
-    private static @Nullable Object value(JsonReader reader) {
-        return switch (reader.peek()) {
-            case '{' -> object(reader);
-            case '[' -> array(reader);
-            case '"' -> reader.string();
-            default -> literal(reader.literal());
+    private static @Nullable Object value(JsonParser json) {
+        return switch (json.currentToken()) {
+            case START_OBJECT -> object(json);
+            case START_ARRAY -> array(json);
+            case VALUE_STRING -> json.getString();
+            case VALUE_TRUE, VALUE_FALSE -> json.getBooleanValue();
+            case VALUE_NULL -> null;
+            default -> number(new BigDecimal(json.getString()));
         };
     }
 
-    private static Map<String, Object> object(JsonReader reader) {
+    private static Map<String, Object> object(JsonParser json) {
         Map<String, Object> members = new LinkedHashMap<>();
-        reader.expect('{');
-        if (!reader.take('}')) {
-            do {
-                String name = reader.string();
-                reader.expect(':');
-                members.put(name, value(reader));
-            } while (reader.take(','));
-            reader.expect('}');
+        for (String name = json.nextName(); name != null; name = json.nextName()) {
+            json.nextToken();
+            members.put(name, value(json));
         }
         return members;
     }
 
-    private static List<Object> array(JsonReader reader) {
+    private static List<Object> array(JsonParser json) {
         List<Object> elements = new ArrayList<>();
-        reader.expect('[');
-        if (!reader.take(']')) {
-            do {
-                elements.add(value(reader));
-            } while (reader.take(','));
-            reader.expect(']');
+        while (json.nextToken() != JsonToken.END_ARRAY) {
+            elements.add(value(json));
         }
         return elements;
-    }
-
-    private static @Nullable Object literal(String text) {
-        return switch (text) {
-            case "null" -> null;
-            case "true" -> true;
-            case "false" -> false;
-            default -> number(new BigDecimal(text));
-        };
     }
 
     private static Number number(BigDecimal exact) {

@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout;
 
+import dev.fanout.internal.bridge.JsonText;
 import java.math.BigDecimal;
 import java.math.BigInteger;
 import java.util.Map;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JsonParser;
 
 /** Writes JSON scalars in canonical form, so that equal values have equal text. */
 final class Literals {
@@ -53,60 +55,38 @@ final class Literals {
     /** Canonicalizes a JSON scalar; throws {@link IllegalArgumentException} for any other text. */
     static String canonical(String json) {
         try {
-            JsonReader reader = new JsonReader(json);
-            String form = read(reader);
-            reader.expectEnd();
-            return form;
+            return JsonText.read(json, parser -> {
+                String form = read(parser);
+                JsonText.require(parser.nextToken() == null, parser, "nothing more expected");
+                return form;
+            });
         } catch (CodecException malformed) {
             throw new IllegalArgumentException(
                     Texts.quoted(json) + " is neither JSON text nor a number, boolean or null", malformed);
         }
     }
 
-    /** Reads a scalar and returns its canonical form. */
-    static String read(JsonReader reader) {
-        if (reader.peek() == '"') {
-            return quoted(reader.string());
-        }
-        String literal = reader.literal();
-        if (Character.isLetter(literal.charAt(0))) {
-            return literal;
-        }
-        if (!NUMBER.matcher(literal).matches()) {
-            throw reader.malformed("a number expected");
-        }
-        return number(literal);
+    /** Returns the canonical form of the current token, which must be a scalar. */
+    static String read(JsonParser json) {
+        return switch (json.currentToken()) {
+            case VALUE_STRING -> quoted(json.getString());
+            case VALUE_NUMBER_INT, VALUE_NUMBER_FLOAT -> number(json.getString());
+            case VALUE_TRUE, VALUE_FALSE, VALUE_NULL -> json.getString();
+            default -> throw JsonText.malformed(json, "text, a number, a boolean or null expected");
+        };
     }
 
     /** Writes text as JSON. */
     static String quoted(String text) {
-        StringBuilder json = new StringBuilder(text.length() + 2).append('"');
-        for (int i = 0; i < text.length(); i++) {
-            char c = text.charAt(i);
-            if (c == 0 || (Character.isSurrogate(c) && !isPaired(text, i))) {
-                throw new IllegalArgumentException(
-                        "a filter can't compare with text that holds the NUL character or half"
-                                + " of a surrogate pair: PostgreSQL stores neither");
-            }
-            if (c == '"' || c == '\\') {
-                json.append('\\').append(c);
-            } else if (c < ' ') {
-                json.append("\\u00").append(Character.forDigit(c >> 4, 16)).append(Character.forDigit(c & 15, 16));
-            } else {
-                json.append(c);
-            }
+        if (!Names.storable(text)) {
+            throw new IllegalArgumentException("a filter can't compare with text that holds the NUL character or half"
+                    + " of a surrogate pair: PostgreSQL stores neither");
         }
-        return json.append('"').toString();
-    }
-
-    private static boolean isPaired(String text, int at) {
-        return Character.isHighSurrogate(text.charAt(at))
-                ? at + 1 < text.length() && Character.isLowSurrogate(text.charAt(at + 1))
-                : at > 0 && Character.isHighSurrogate(text.charAt(at - 1));
+        return JsonText.quoted(text);
     }
 
     /** Canonicalizes a number in linear time: no insignificant zeros, and an exponent only beyond {@link #PLAIN}. */
-    static String number(String json) {
+    private static String number(String json) {
         boolean negative = json.startsWith("-");
         int e = Math.max(json.indexOf('e'), json.indexOf('E'));
         String mantissa = json.substring(negative ? 1 : 0, e < 0 ? json.length() : e);

@@ -3,12 +3,15 @@ package dev.fanout;
 
 import dev.fanout.Filter.Condition;
 import dev.fanout.Filter.Operator;
+import dev.fanout.internal.bridge.JsonText;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
 
 /**
  * Evaluates payload conditions in one pass over the JSON text. The paths form a tree that is walked along with the
@@ -29,7 +32,7 @@ final class PayloadConditions {
         private long below;
     }
 
-    /** A comparison. Strings are kept unquoted, as the reader returns them. */
+    /** A comparison. Strings are kept unquoted, as the parser returns them. */
     private record Check(long bit, Set<String> texts, Set<String> literals) {}
 
     private PayloadConditions(List<Condition> conditions) {
@@ -59,7 +62,7 @@ final class PayloadConditions {
         Set<String> literals = new HashSet<>();
         for (String value : condition.values()) {
             if (value.startsWith("\"")) {
-                texts.add(new JsonReader(value).string());
+                texts.add(JsonText.read(value, JsonParser::getString));
             } else {
                 literals.add(value);
             }
@@ -71,66 +74,31 @@ final class PayloadConditions {
      * Returns whether all conditions hold; throws {@link CodecException} if it must read a payload that is not JSON.
      */
     boolean holds(String json) {
-        return all == 0 || read(root, new JsonReader(json)) == all;
+        return all == 0 || JsonText.read(json, parser -> read(root, parser) == all);
     }
 
-    private static long read(ConditionNode conditionNode, JsonReader json) {
-        return conditionNode.exists
-                | switch (json.peek()) {
-                    case '{' -> readMembers(conditionNode, json);
-                    case '[' -> {
-                        json.skip();
-                        yield 0;
-                    }
-                    case '"' -> ofText(conditionNode, json);
-                    default -> ofLiteral(conditionNode, json.literal());
-                };
-    }
-
-    private static long readMembers(ConditionNode conditionNode, JsonReader json) {
-        if (conditionNode.members.isEmpty()) {
-            json.skip();
-            return 0;
-        }
-        long satisfied = 0;
-        json.expect('{');
-        if (json.take('}')) {
-            return 0;
-        }
-        do {
-            ConditionNode member = conditionNode.members.get(json.string());
-            json.expect(':');
-            if (member == null) {
-                json.skip();
-            } else {
-                satisfied = (satisfied & ~member.below) | read(member, json);
+    /** Reads the value that starts at the current token, and returns the conditions that it satisfies. */
+    private static long read(ConditionNode conditionNode, JsonParser json) {
+        JsonToken token = json.currentToken();
+        long satisfied = conditionNode.exists;
+        if (token == JsonToken.START_OBJECT) {
+            for (String name = json.nextName(); name != null; name = json.nextName()) {
+                ConditionNode member = conditionNode.members.get(name);
+                json.nextToken();
+                if (member == null) {
+                    json.skipChildren();
+                } else {
+                    satisfied = (satisfied & ~member.below) | read(member, json);
+                }
             }
-        } while (json.take(','));
-        json.expect('}');
-        return satisfied;
-    }
-
-    private static long ofText(ConditionNode conditionNode, JsonReader json) {
-        if (conditionNode.checks.isEmpty()) {
-            json.skip();
-            return 0;
-        }
-        String text = json.string();
-        long satisfied = 0;
-        for (Check check : conditionNode.checks) {
-            satisfied |= check.texts.contains(text) ? check.bit : 0;
-        }
-        return satisfied;
-    }
-
-    private static long ofLiteral(ConditionNode conditionNode, String literal) {
-        if (conditionNode.checks.isEmpty()) {
-            return 0;
-        }
-        String form = Character.isLetter(literal.charAt(0)) ? literal : Literals.number(literal);
-        long satisfied = 0;
-        for (Check check : conditionNode.checks) {
-            satisfied |= check.literals.contains(form) ? check.bit : 0;
+        } else if (token == JsonToken.START_ARRAY || conditionNode.checks.isEmpty()) {
+            json.skipChildren();
+        } else {
+            boolean isText = token == JsonToken.VALUE_STRING;
+            String value = isText ? json.getString() : Literals.read(json);
+            for (Check check : conditionNode.checks) {
+                satisfied |= (isText ? check.texts : check.literals).contains(value) ? check.bit : 0;
+            }
         }
         return satisfied;
     }

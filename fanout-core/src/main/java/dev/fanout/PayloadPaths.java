@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout;
 
+import dev.fanout.internal.bridge.JsonText;
 import java.util.HashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JsonParser;
 
 /**
  * Reads the values at a set of paths in one pass over the JSON text. The paths form a tree that is walked along with
@@ -59,45 +61,28 @@ final class PayloadPaths {
      * Returns the scalar values by path, in canonical form; throws {@link CodecException} if the payload is not JSON.
      */
     Map<String, String> read(String json) {
-        Map<String, String> found = new HashMap<>();
-        read(root, new JsonReader(json), found);
-        return found;
+        return JsonText.read(json, parser -> read(root, parser, new HashMap<>()));
     }
 
-    private static void read(PathNode pathNode, JsonReader json, Map<String, String> found) {
-        switch (json.peek()) {
-            case '{' -> readMembers(pathNode, json, found);
-            case '[' -> json.skip();
-            default -> {
-                if (pathNode.path == null) {
-                    json.skip();
+    /** Reads the value that starts at the current token into {@code found}, and returns that map. */
+    private static Map<String, String> read(PathNode pathNode, JsonParser json, Map<String, String> found) {
+        if (json.isExpectedStartObjectToken()) {
+            for (String name = json.nextName(); name != null; name = json.nextName()) {
+                PathNode member = pathNode.members.get(name);
+                json.nextToken();
+                if (member == null) {
+                    json.skipChildren();
                 } else {
-                    found.put(pathNode.path, Literals.read(json));
+                    removeValues(member, found);
+                    read(member, json, found);
                 }
             }
+        } else if (json.isExpectedStartArrayToken() || pathNode.path == null) {
+            json.skipChildren();
+        } else {
+            found.put(pathNode.path, Literals.read(json));
         }
-    }
-
-    private static void readMembers(PathNode pathNode, JsonReader json, Map<String, String> found) {
-        if (pathNode.members.isEmpty()) {
-            json.skip();
-            return;
-        }
-        json.expect('{');
-        if (json.take('}')) {
-            return;
-        }
-        do {
-            PathNode member = pathNode.members.get(json.string());
-            json.expect(':');
-            if (member == null) {
-                json.skip();
-            } else {
-                removeValues(member, found);
-                read(member, json, found);
-            }
-        } while (json.take(','));
-        json.expect('}');
+        return found;
     }
 
     /** Removes the values read from an earlier member with the same name. */

@@ -2,7 +2,10 @@
 package dev.fanout.internal.json;
 
 import dev.fanout.CodecException;
+import dev.fanout.internal.bridge.JsonText;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
 
 /** Detects valid JSON that PostgreSQL's {@code jsonb} rejects or would change. */
 public final class JsonbValidator {
@@ -43,83 +46,43 @@ public final class JsonbValidator {
      * @param json one JSON document that a codec has checked
      * @param limit the number of characters after which to stop
      * @return the document or, if it exceeds the limit, a prefix that is longer than the limit
-     * @throws CodecException if a number exceeds the range of PostgreSQL's {@code numeric}
+     * @throws CodecException if the text is not one JSON document, or a number exceeds the range of PostgreSQL's {@code numeric}
      */
     public static String asPrinted(String json, int limit) {
+        return JsonText.read(json, parser -> print(parser, json, limit));
+    }
+
+    private static String print(JsonParser parser, String json, int limit) {
         StringBuilder out = new StringBuilder((int) Math.min(json.length() + json.length() / 8L, limit));
-        int at = 0;
-        while (at < json.length() && out.length() <= limit) {
-            at = token(json, at, out, limit);
+        while (parser.hasCurrentToken() && out.length() <= limit) {
+            JsonToken token = parser.currentToken();
+            boolean last = parser.streamReadContext().inRoot();
+            String source = JsonText.takeSource(parser, json, limit);
+            if (token == JsonToken.VALUE_NUMBER_FLOAT && source.length() <= limit && hasExponent(source)) {
+                writeOut(source, out);
+            } else {
+                out.append(source);
+            }
+            if (last) {
+                JsonText.require(!parser.hasCurrentToken(), parser, "nothing more expected");
+            } else if (!token.isStructStart() && !parser.currentToken().isStructEnd()) {
+                out.append(token == JsonToken.PROPERTY_NAME ? ": " : ", ");
+            }
         }
         return out.toString();
     }
 
-    private static int token(String json, int at, StringBuilder out, int limit) {
-        char c = json.charAt(at);
-        switch (c) {
-            case ' ', '\t', '\n', '\r' -> {
-                keepSeparatingSpace(out, json, at + 1);
-            }
-            case ',', ':' -> out.append(c).append(' ');
-            case '"' -> {
-                int end = endOfString(json, at);
-                out.append(json, at, end - at > limit ? at + limit + 1 : end);
-                return end;
-            }
-            case '-', '0', '1', '2', '3', '4', '5', '6', '7', '8', '9' -> {
-                int end = endOfNumber(json, at);
-                if (end - at > limit) {
-                    out.append(json, at, at + limit + 1);
-                } else {
-                    number(json, at, end, out);
-                }
-                return end;
-            }
-            default -> out.append(c);
-        }
-        return at + 1;
+    private static boolean hasExponent(String number) {
+        return number.indexOf('e') >= 0 || number.indexOf('E') >= 0;
     }
 
-    /**
-     * Keeps white space between two values. A lenient codec may accept such invalid JSON, and dropping the space would
-     * merge the values.
-     */
-    private static void keepSeparatingSpace(StringBuilder out, String json, int next) {
-        boolean behindValue = !out.isEmpty() && "[{ ".indexOf(out.charAt(out.length() - 1)) < 0;
-        if (behindValue && next < json.length() && " \t\n\r,:]}".indexOf(json.charAt(next)) < 0) {
-            out.append(' ');
+    private static void writeOut(String source, StringBuilder out) {
+        Decimal number = Decimal.of(source);
+        String refusal = number.refusal();
+        if (refusal != null) {
+            throw new CodecException("it holds " + refusal, null);
         }
-    }
-
-    private static int endOfString(String json, int quote) {
-        int at = quote + 1;
-        while (at < json.length() && json.charAt(at) != '"') {
-            at += json.charAt(at) == '\\' ? 2 : 1;
-        }
-        return Math.min(at + 1, json.length());
-    }
-
-    private static int endOfNumber(String json, int begin) {
-        int at = begin + 1;
-        while (at < json.length() && "0123456789.eE+-".indexOf(json.charAt(at)) >= 0) {
-            at++;
-        }
-        return at;
-    }
-
-    private static void number(String json, int begin, int end, StringBuilder out) {
-        for (int i = begin; i < end; i++) {
-            if ((json.charAt(i) | 0x20) == 'e') {
-                Decimal number = Decimal.of(json.substring(begin, end));
-                String refusal = number.refusal();
-                if (refusal != null) {
-                    throw new CodecException("it holds " + refusal, null);
-                }
-                number.print(out);
-                return;
-            }
-        }
-        out.append(json, begin, end);
+        number.print(out);
     }
 
     /** Returns why the text can't be stored, or null if it can. */
@@ -145,6 +108,9 @@ public final class JsonbValidator {
      * @param readable the maximum number of digits that the parser accepts
      */
     static @Nullable String checkNumber(String text, int readable) {
+        if (text.length() <= Math.min(readable, DIGITS_AFTER_POINT) && !hasExponent(text)) {
+            return null;
+        }
         Decimal number = Decimal.of(text);
         String refusal = number.refusal();
         if (refusal == null && number.printedDigits() > readable) {
@@ -234,11 +200,7 @@ public final class JsonbValidator {
             if (digits.length() > 10) {
                 return digits.startsWith("-") ? Integer.MIN_VALUE : Integer.MAX_VALUE;
             }
-            try {
-                return Long.parseLong(digits);
-            } catch (NumberFormatException malformed) {
-                throw new CodecException("it is not JSON: a number has a malformed exponent", null);
-            }
+            return Long.parseLong(digits);
         }
     }
 }

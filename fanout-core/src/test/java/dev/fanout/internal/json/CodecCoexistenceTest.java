@@ -165,6 +165,20 @@ class CodecCoexistenceTest {
                 .hasMessageContaining("no JSON codec");
     }
 
+    @Test
+    void filters_and_appends_need_only_the_parser_of_jackson_3() throws Exception {
+        ClassLoader loader = new HidingLoader("tools.jackson.databind..*|com.fasterxml..*");
+        Object filter = loader.loadClass("dev.fanout.Filter")
+                .getMethod("parse", String.class)
+                .invoke(null, "{\"where\": {\"payload.a\": 1.10}}");
+        Object printed = loader.loadClass(JsonbValidator.class.getName())
+                .getMethod("asPrinted", String.class, int.class)
+                .invoke(null, "[1.10,1e2]", 100);
+
+        assertThat(filter.toString()).contains("payload.a = 1.1");
+        assertThat(printed).isEqualTo("[1.10, 100.0]");
+    }
+
     /** Loads fanout and Jackson afresh, without the classes whose names match. */
     private static final class HidingLoader extends ClassLoader {
 

@@ -1,12 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.kafka;
 
+import dev.fanout.internal.bridge.JsonText;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.StringJoiner;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
 
 /**
  * Rewrites a JSON document as Debezium's {@code table.expand.json.payload} does.
@@ -53,57 +56,33 @@ final class ExpandedJson {
         }
     }
 
-    private final String json;
-    private int position;
-
-    private ExpandedJson(String json) {
-        this.json = json;
-    }
+    private ExpandedJson() {}
 
     /** The text must be valid JSON, as every stored payload is. */
     static String of(String json) {
-        Object document = new ExpandedJson(json).read();
+        Object document = JsonText.read(json, parser -> read(parser, json));
         Schema schema = new Schema();
         schema.add(document);
         return schema.write(document);
     }
 
-    /** Returns a map, a list, or the source text of a scalar. */
-    private Object read() {
-        char first = peek();
-        int start = position++;
-        if (first == '{') {
-            Map<Object, Object> object = new LinkedHashMap<>();
-            while (peek() != '}') {
-                object.put(read(), read());
-            }
-            position++;
-            return object;
-        } else if (first == '[') {
-            List<Object> array = new ArrayList<>();
-            while (peek() != ']') {
-                array.add(read());
-            }
-            position++;
-            return array;
-        } else if (first == '"') {
-            while (json.charAt(position) != '"') {
-                position += json.charAt(position) == '\\' ? 2 : 1;
-            }
-            position++;
-        } else {
-            while (position < json.length() && ",]} \t\r\n".indexOf(json.charAt(position)) < 0) {
-                position++;
+    /** Returns a map, a list, or the source text of a name or scalar, and moves to the token after it. */
+    private static Object read(JsonParser parser, String json) {
+        JsonToken token = parser.currentToken();
+        String source = JsonText.takeSource(parser, json, Integer.MAX_VALUE);
+        if (!token.isStructStart()) {
+            return source;
+        }
+        Map<Object, Object> object = new LinkedHashMap<>();
+        List<Object> array = new ArrayList<>();
+        while (!parser.currentToken().isStructEnd()) {
+            if (token == JsonToken.START_OBJECT) {
+                object.put(read(parser, json), read(parser, json));
+            } else {
+                array.add(read(parser, json));
             }
         }
-        return json.substring(start, position);
-    }
-
-    /** Skips white space and separators. */
-    private char peek() {
-        while (",: \t\r\n".indexOf(json.charAt(position)) >= 0) {
-            position++;
-        }
-        return json.charAt(position);
+        parser.nextToken();
+        return token == JsonToken.START_OBJECT ? object : array;
     }
 }
