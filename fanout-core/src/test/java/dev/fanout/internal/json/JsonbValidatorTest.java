@@ -9,6 +9,7 @@ import java.math.BigDecimal;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.StringJoiner;
 import org.junit.jupiter.api.Test;
 
 class JsonbValidatorTest {
@@ -78,9 +79,39 @@ class JsonbValidatorTest {
     }
 
     @Test
-    void two_values_that_only_white_space_parts_stay_two() {
-        assertThat(JsonbValidator.asPrinted("1 2", LIMIT)).isEqualTo("1 2");
-        assertThat(JsonbValidator.asPrinted("[1\n 2]", LIMIT)).isEqualTo("[1 2]");
-        assertThat(JsonbValidator.asPrinted("nu ll", LIMIT)).isEqualTo("nu ll");
+    void text_that_is_not_one_document_is_refused_whatever_the_codec_said() {
+        for (String json : List.of("1 2", "[1\n 2]", "nu ll", "", "{}{}", "[1", "[1,]", "1e", "\"a", "[secret]")) {
+            assertThatThrownBy(() -> JsonbValidator.asPrinted(json, LIMIT))
+                    .as(json)
+                    .isInstanceOf(CodecException.class)
+                    .hasMessageContaining("not JSON")
+                    .hasMessageNotContaining("secret")
+                    .hasNoCause();
+        }
+    }
+
+    /** The parser reads a long text through a buffer, so the tokens fall on each side of its boundaries. */
+    @Test
+    void tokens_keep_their_spelling_at_any_position() {
+        List<String> strings = List.of("\"\"", "\"a, \"", "\":\"", "\"\\\\\"", "\"\\u00E9\\/\\n\\\"\"", "\"é😀\"");
+        List<String> others = List.of("-0", "1.10", "true", "null", "[]", "{}", "[{}]");
+        List<String> spaces = List.of("", "", " ", "\r\n", "\t  ");
+        Random random = new Random(20260102);
+        for (int round = 0; round < 100; round++) {
+            StringJoiner given = new StringJoiner(",", "{", "}");
+            StringJoiner printed = new StringJoiner(", ", "{", "}");
+            for (int i = random.nextInt(5_000); i > 0; i--) {
+                String name = pick(strings, random);
+                String value = pick(random.nextBoolean() ? strings : others, random);
+                given.add(pick(spaces, random) + String.join(pick(spaces, random), name, ":", value, ""));
+                printed.add(name + ": " + value);
+            }
+
+            assertThat(JsonbValidator.asPrinted(given.toString(), LIMIT)).isEqualTo(printed.toString());
+        }
+    }
+
+    private static String pick(List<String> texts, Random random) {
+        return texts.get(random.nextInt(texts.size()));
     }
 }
