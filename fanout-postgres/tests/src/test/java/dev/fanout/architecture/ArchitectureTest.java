@@ -23,12 +23,14 @@ import com.tngtech.archunit.lang.CompositeArchRule;
 import com.tngtech.archunit.library.dependencies.SliceAssignment;
 import com.tngtech.archunit.library.dependencies.SliceIdentifier;
 import dev.fanout.Codec;
+import dev.fanout.CodecException;
 import dev.fanout.Fanout;
 import dev.fanout.FanoutBuilder;
 import dev.fanout.Store;
 import dev.fanout.internal.bridge.CallThread;
 import dev.fanout.internal.bridge.Diagnostics;
 import dev.fanout.internal.bridge.FanoutThread;
+import dev.fanout.internal.bridge.JsonText;
 import dev.fanout.internal.bridge.SqlState;
 import dev.fanout.internal.json.Codecs;
 import dev.fanout.internal.store.DocumentFailure;
@@ -76,6 +78,9 @@ class ArchitectureTest {
     private static final DescribedPredicate<JavaClass> FILTER_INDEX =
             nameMatching("dev\\.fanout\\.FilterIndex.*").forSubtype();
 
+    /** The one JSON parser, which filters and upcasters share with the engine and the other modules. */
+    private static final DescribedPredicate<JavaClass> JSON_TEXT = belongToAnyOf(JsonText.class);
+
     /** The one table of SQLStates, which {@code FailureKind} shares with the other modules. */
     private static final DescribedPredicate<JavaClass> SQL_STATE = belongToAnyOf(SqlState.class);
 
@@ -86,6 +91,13 @@ class ArchitectureTest {
             .dependOnClassesThat(resideInAPackage("dev.fanout..")
                     .and(not(SQL_STATE))
                     .and(not(JavaClass.Predicates.equivalentTo(SqlState[].class))));
+
+    @ArchTest
+    static final ArchRule the_json_parser_needs_neither_the_engine_nor_databind = noClasses()
+            .that(JSON_TEXT)
+            .should()
+            .dependOnClassesThat(resideInAnyPackage("dev.fanout..", "tools.jackson.databind..")
+                    .and(not(belongToAnyOf(JsonText.class, CodecException.class))));
 
     @ArchTest
     static final ArchRule codec_reaches_the_json_package_only = noClasses()
@@ -227,6 +239,7 @@ class ArchitectureTest {
             .should()
             .dependOnClassesThat(resideInAPackage("dev.fanout..")
                     .and(not(resideInAPackage("dev.fanout")))
+                    .and(not(JSON_TEXT))
                     .and(not(SQL_STATE)));
 
     @ArchTest
@@ -361,7 +374,7 @@ class ArchitectureTest {
 
         @Override
         public SliceIdentifier getIdentifierOf(JavaClass one) {
-            return FRONT.test(one) || FILTER_INDEX.test(one) || SQL_STATE.test(one)
+            return FRONT.test(one) || FILTER_INDEX.test(one) || SQL_STATE.test(one) || JSON_TEXT.test(one)
                     ? SliceIdentifier.ignore()
                     : SliceIdentifier.of(one.getPackageName().replace(".rollup.internal", ".rollup"));
         }
