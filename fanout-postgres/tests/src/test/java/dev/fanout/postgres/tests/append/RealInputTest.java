@@ -8,6 +8,7 @@ import static org.awaitility.Awaitility.await;
 import dev.fanout.Append;
 import dev.fanout.AppendRefusedException;
 import dev.fanout.Appended;
+import dev.fanout.CodecException;
 import dev.fanout.EntityRef;
 import dev.fanout.Event;
 import dev.fanout.Fanout;
@@ -147,10 +148,13 @@ class RealInputTest {
                 Fanout<Connection> fanout = builder()
                         .child(
                                 "strict",
-                                child -> child.of("all").fromBeginning().projection(event -> {
-                                    event.payload().as(Integer.class);
-                                    return Outcome.park("reason\nFORGED");
-                                }))
+                                child -> child.of("all")
+                                        .fromBeginning()
+                                        .noRetryOn(CodecException.class)
+                                        .projection(event -> {
+                                            event.payload().as(Integer.class);
+                                            return Outcome.park("reason\nFORGED");
+                                        }))
                         .build()) {
             fanout.start();
             fanout.inTransaction(tx -> fanout.append(
