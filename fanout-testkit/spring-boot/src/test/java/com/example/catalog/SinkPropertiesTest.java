@@ -393,16 +393,18 @@ class SinkPropertiesTest {
     }
 
     @Test
-    void a_mapping_file_may_have_a_byte_order_mark_but_no_unknown_encoding(@TempDir Path directory) throws IOException {
+    void a_mapping_file_is_utf_8_and_a_refusal_names_it(@TempDir Path directory) throws IOException {
         Path file = directory.resolve("mapping.json");
         ApplicationContextRunner mapped = runner.withPropertyValues("fanout.opensearch.search.mapping=" + file.toUri());
         String mapping = "{\"properties\": {\"größe\": {\"type\": \"long\"}}}";
-        for (Charset charset : List.of(UTF_8, StandardCharsets.UTF_16LE)) {
-            Files.writeString(file, "\uFEFF" + mapping, charset);
-            mapped.run(context -> assertThat(context).hasNotFailed());
+        Files.writeString(file, "\uFEFF// A comment\r\n" + mapping);
+        mapped.run(context -> assertThat(context).hasNotFailed());
+        for (Charset charset : List.of(StandardCharsets.UTF_16, StandardCharsets.ISO_8859_1)) {
+            Files.writeString(file, mapping, charset);
+            assertRefused(mapped, "mapping.json", "save it as UTF-8");
         }
-        Files.writeString(file, mapping, StandardCharsets.ISO_8859_1);
-        assertRefused(mapped, "save it as UTF-8");
+        Files.writeString(file, mapping + "\n}");
+        assertRefused(mapped, "fanout.opensearch.search.mapping: ", "mapping.json", "line 2");
     }
 
     private static void assertRefused(ApplicationContextRunner application, String... parts) {

@@ -3,30 +3,34 @@ package dev.fanout.opensearch;
 
 import static dev.fanout.opensearch.RestApi.JSON;
 import static dev.fanout.opensearch.RestApi.object;
+import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.fanout.FanoutException;
 import jakarta.json.JsonArrayBuilder;
-import jakarta.json.JsonException;
 import jakarta.json.JsonObject;
 import jakarta.json.JsonObjectBuilder;
 import jakarta.json.JsonValue;
-import jakarta.json.stream.JsonParser;
-import java.io.StringReader;
 import java.util.LinkedHashMap;
 import java.util.Map;
-import java.util.NoSuchElementException;
 import java.util.Set;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import org.slf4j.LoggerFactory;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
+import tools.jackson.core.ObjectReadContext;
+import tools.jackson.core.StreamReadFeature;
+import tools.jackson.core.exc.StreamReadException;
+import tools.jackson.core.json.JsonFactory;
+import tools.jackson.core.json.JsonReadFeature;
 
 /** Reads a mapping or settings: alone, as the body that creates an index, or as the server returns them for an index. */
 final class DefinitionParser {
 
-    /** A string, or else a comment, a byte order mark or the request line of the server's console. */
-    private static final Pattern TOKEN = Pattern.compile(
-            "(\"(?:[^\"\\\\]++|\\\\.)*+\")|//[^\\r\\n]*|/\\*.*?\\*/|\\A\\uFEFF?(?:\\s*PUT [^\\r\\n{]*)?",
-            Pattern.DOTALL);
+    /** The client's parser takes no comments, and keeps only the last of two members with the same name. */
+    private static final JsonFactory PARSERS = JsonFactory.builder()
+            .enable(JsonReadFeature.ALLOW_JAVA_COMMENTS, JsonReadFeature.ALLOW_YAML_COMMENTS)
+            .enable(StreamReadFeature.STRICT_DUPLICATE_DETECTION)
+            .build();
 
     private static final Set<String> SECTIONS = Set.of("mappings", "settings", "aliases");
 
@@ -86,55 +90,52 @@ final class DefinitionParser {
     }
 
     private static JsonObject parse(String what, String text) {
-        String json = TOKEN.matcher(text)
-                .replaceAll(token -> token.group(1) != null
-                        ? Matcher.quoteReplacement(token.group())
-                        : token.group().replaceAll("[^\\r\\n]", " "));
-        try (JsonParser parser = JSON.createParser(new StringReader(json))) {
-            if (!(value(parser, parser.next()) instanceof JsonObject root)) {
-                throw new JsonException("it does not start with {");
+        // Jackson skips a byte order mark only in bytes.
+        try (JsonParser parser = PARSERS.createParser(ObjectReadContext.empty(), text.getBytes(UTF_8))) {
+            if (parser.nextToken() != JsonToken.START_OBJECT) {
+                throw new StreamReadException(
+                        parser,
+                        parser.hasCurrentToken() ? "it does not start with {" : "it is empty; write {} for none");
             }
-            // Surplus braces at the very end lose nothing, unless a field has slipped out of "properties".
-            String rest = json.substring((int) parser.getLocation().getStreamOffset());
-            boolean hasStrayField = root.entrySet().stream()
-                    .anyMatch(member -> !member.getKey().matches("properties|_meta")
-                            && object(root, member.getKey()).containsKey("type"));
-            if (!rest.matches(hasStrayField ? "\\s*" : "(?:[\\s};,]|#.*+)*+")) {
-                throw new JsonException(
-                        "it ends in line " + parser.getLocation().getLineNumber()
-                                + ", but more text follows; remove the surplus } in or before that line");
+            JsonObject root = value(parser).asJsonObject();
+            if (parser.nextToken() != null) {
+                throw new StreamReadException(parser, "more text follows the object's closing }");
             }
             return root;
-        } catch (JsonException | NoSuchElementException invalid) {
+        } catch (JacksonException invalid) {
+            String line = invalid.getLocation() == null
+                    ? ""
+                    : "line " + invalid.getLocation().getLineNr() + ": ";
             throw new IllegalArgumentException(
-                    "the " + what + " must be a JSON object: "
-                            + (json.isBlank() ? "it is empty; write {} for none" : invalid.getMessage()),
+                    "the " + what + " must be a JSON object: " + line
+                            + FanoutException.oneLine(invalid.getOriginalMessage()),
                     invalid);
         }
     }
 
-    /** The library's reader would keep only the last of two members with the same name. */
-    private static JsonValue value(JsonParser parser, JsonParser.Event event) {
-        if (event == JsonParser.Event.START_ARRAY) {
-            JsonArrayBuilder array = JSON.createArrayBuilder();
-            for (JsonParser.Event next = parser.next(); next != JsonParser.Event.END_ARRAY; next = parser.next()) {
-                array.add(value(parser, next));
+    /** Copies the value at the current token. Numbers keep their digits, because the stored checksum includes them. */
+    private static JsonValue value(JsonParser parser) {
+        return switch (parser.currentToken()) {
+            case START_OBJECT -> {
+                JsonObjectBuilder object = JSON.createObjectBuilder();
+                for (String key = parser.nextName(); key != null; key = parser.nextName()) {
+                    parser.nextToken();
+                    object.add(key, value(parser));
+                }
+                yield object.build();
             }
-            return array.build();
-        }
-        if (event != JsonParser.Event.START_OBJECT) {
-            return parser.getValue();
-        }
-        Map<String, Object> members = new LinkedHashMap<>();
-        while (parser.next() != JsonParser.Event.END_OBJECT) {
-            String key = parser.getString();
-            long line = parser.getLocation().getLineNumber();
-            JsonValue member = value(parser, parser.next());
-            if (!member.equals(members.computeIfAbsent(key, absent -> member))) {
-                throw new JsonException(
-                        "line " + line + " repeats \"" + FanoutException.oneLine(key) + "\"; merge the two");
+            case START_ARRAY -> {
+                JsonArrayBuilder array = JSON.createArrayBuilder();
+                while (parser.nextToken() != JsonToken.END_ARRAY) {
+                    array.add(value(parser));
+                }
+                yield array.build();
             }
-        }
-        return JSON.createObjectBuilder(members).build();
+            case VALUE_STRING -> JSON.createValue(parser.getString());
+            case VALUE_TRUE -> JsonValue.TRUE;
+            case VALUE_FALSE -> JsonValue.FALSE;
+            case VALUE_NULL -> JsonValue.NULL;
+            default -> JSON.createValue(parser.getDecimalValue());
+        };
     }
 }

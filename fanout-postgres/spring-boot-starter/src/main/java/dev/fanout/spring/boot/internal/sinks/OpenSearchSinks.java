@@ -2,7 +2,6 @@
 package dev.fanout.spring.boot.internal.sinks;
 
 import static dev.fanout.spring.boot.internal.sinks.HostSettings.get;
-import static java.nio.charset.StandardCharsets.UTF_16;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.fanout.EntityRef;
@@ -12,12 +11,13 @@ import dev.fanout.opensearch.OpenSearchSink;
 import dev.fanout.spring.boot.internal.SinkProperties;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.CharBuffer;
 import java.nio.charset.CharacterCodingException;
-import java.nio.charset.Charset;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.opensearch.client.opensearch.OpenSearchClient;
 import org.opensearch.client.transport.OpenSearchTransport;
@@ -68,9 +68,8 @@ final class OpenSearchSinks {
             return builder.existingIndex(index).build();
         }
         // Only build() parses the files, so each is followed by a call that can name its property.
-        sink.check(".mapping", () -> builder.mapping(read(values.mapping())).build());
-        return sink.check(
-                ".settings", () -> builder.settings(read(values.settings())).build());
+        sink.check(".mapping", () -> build(values.mapping(), builder::mapping));
+        return sink.check(".settings", () -> build(values.settings(), builder::settings));
     }
 
     /** Spring Data reads {@code _id} into the entity's id, and its own failure cannot name the property. */
@@ -105,14 +104,19 @@ final class OpenSearchSinks {
         return new OpenSearchClient(transport != null ? transport : sink.own(ElasticsearchTransport.create(host)));
     }
 
-    private static String read(@Nullable Resource file) {
+    private static OpenSearchSink build(@Nullable Resource file, Function<String, OpenSearchSink.Builder> setter) {
+        if (file == null) {
+            return setter.apply("{}").build();
+        }
         try {
-            byte[] bytes = file == null ? "{}".getBytes(UTF_8) : file.getContentAsByteArray();
-            // PowerShell redirects output as UTF-16, whose byte order mark starts with FE or FF.
-            Charset charset = bytes.length > 0 && (bytes[0] & 0xFE) == 0xFE ? UTF_16 : UTF_8;
-            return charset.newDecoder().decode(ByteBuffer.wrap(bytes)).toString();
+            // getContentAsString would replace invalid bytes, and so rename a field silently.
+            CharBuffer json = UTF_8.newDecoder().decode(ByteBuffer.wrap(file.getContentAsByteArray()));
+            return setter.apply(json.toString()).build();
+        } catch (IllegalArgumentException invalid) {
+            throw new IllegalArgumentException(file + ": " + invalid.getMessage(), invalid);
         } catch (CharacterCodingException undecodable) {
-            throw new IllegalArgumentException(file + " has an unknown encoding; save it as UTF-8", undecodable);
+            throw new IllegalArgumentException(
+                    file + " has another encoding than UTF-8; save it as UTF-8", undecodable);
         } catch (IOException unreadable) {
             throw new IllegalArgumentException(
                     "cannot read " + file + "; name a JSON file, such as classpath:mapping.json", unreadable);
