@@ -28,10 +28,12 @@ import dev.fanout.Fanout;
 import dev.fanout.FanoutBuilder;
 import dev.fanout.Store;
 import dev.fanout.internal.bridge.CallThread;
+import dev.fanout.internal.bridge.CauseChain;
 import dev.fanout.internal.bridge.Diagnostics;
 import dev.fanout.internal.bridge.FanoutThread;
 import dev.fanout.internal.bridge.JsonText;
 import dev.fanout.internal.bridge.SqlState;
+import dev.fanout.internal.bridge.Units;
 import dev.fanout.internal.json.Codecs;
 import dev.fanout.internal.store.DocumentFailure;
 import dev.fanout.internal.store.DocumentOperations;
@@ -78,18 +80,16 @@ class ArchitectureTest {
     private static final DescribedPredicate<JavaClass> FILTER_INDEX =
             nameMatching("dev\\.fanout\\.FilterIndex.*").forSubtype();
 
-    /** The one JSON parser, which filters and upcasters share with the engine and the other modules. */
-    private static final DescribedPredicate<JavaClass> JSON_TEXT = belongToAnyOf(JsonText.class);
-
-    /** The one table of SQLStates, which {@code FailureKind} shares with the other modules. */
-    private static final DescribedPredicate<JavaClass> SQL_STATE = belongToAnyOf(SqlState.class);
+    /** Helpers that the API shares with the other modules, such as the one table of SQLStates. */
+    private static final DescribedPredicate<JavaClass> HELPERS =
+            belongToAnyOf(SqlState.class, Units.class, CauseChain.class, JsonText.class);
 
     @ArchTest
-    static final ArchRule the_table_of_sql_states_knows_no_other_class = noClasses()
-            .that(SQL_STATE)
+    static final ArchRule the_shared_helpers_know_no_other_class = noClasses()
+            .that(HELPERS)
             .should()
             .dependOnClassesThat(resideInAPackage("dev.fanout..")
-                    .and(not(SQL_STATE))
+                    .and(not(HELPERS))
                     .and(not(JavaClass.Predicates.equivalentTo(SqlState[].class))));
 
     @ArchTest
@@ -239,8 +239,7 @@ class ArchitectureTest {
             .should()
             .dependOnClassesThat(resideInAPackage("dev.fanout..")
                     .and(not(resideInAPackage("dev.fanout")))
-                    .and(not(JSON_TEXT))
-                    .and(not(SQL_STATE)));
+                    .and(not(HELPERS)));
 
     @ArchTest
     static final ArchRule the_engine_does_not_know_who_puts_it_together = noClasses()
@@ -374,7 +373,7 @@ class ArchitectureTest {
 
         @Override
         public SliceIdentifier getIdentifierOf(JavaClass one) {
-            return FRONT.test(one) || FILTER_INDEX.test(one) || SQL_STATE.test(one) || JSON_TEXT.test(one)
+            return FRONT.test(one) || FILTER_INDEX.test(one) || HELPERS.test(one)
                     ? SliceIdentifier.ignore()
                     : SliceIdentifier.of(one.getPackageName().replace(".rollup.internal", ".rollup"));
         }
