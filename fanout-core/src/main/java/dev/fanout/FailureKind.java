@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout;
 
+import dev.fanout.internal.bridge.CauseChain;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Deque;
 import java.util.IdentityHashMap;
@@ -43,8 +43,8 @@ public enum FailureKind {
     /** Any other exception. Only the success of other events shows that the event is at fault. */
     UNSPECIFIC;
 
-    /** Bounds the walk along a cause chain, which may be cyclic. */
-    private static final int MAX_CAUSES = 100;
+    /** Bounds the search through causes and the failures nested in them. */
+    private static final int MAX_INSPECTED = 10_000;
 
     /**
      * Classifies an exception. Tolerates a cause chain that is cyclic or whose {@code getCause} throws.
@@ -56,7 +56,7 @@ public enum FailureKind {
         if (failure instanceof OutageException) {
             return OUTAGE;
         }
-        List<Throwable> chain = chain(failure);
+        List<Throwable> chain = CauseChain.of(failure);
         if (chain.stream().anyMatch(CodecException.class::isInstance)) {
             return UNDECODABLE;
         }
@@ -70,32 +70,20 @@ public enum FailureKind {
      * @return a description such as {@code HTTP status 503}, or empty if the exception is of another kind
      */
     public static Optional<String> transientRule(Throwable failure) {
-        return of(failure) == LIKELY_OUTAGE ? firstRule(chain(failure)) : Optional.empty();
-    }
-
-    private static List<Throwable> chain(Throwable failure) {
-        List<Throwable> chain = new ArrayList<>();
-        try {
-            for (Throwable link = failure; link != null && chain.size() < MAX_CAUSES; link = link.getCause()) {
-                chain.add(link);
-            }
-            return chain;
-        } catch (RuntimeException | StackOverflowError brokenGetCause) {
-            return chain;
-        }
+        return of(failure) == LIKELY_OUTAGE ? firstRule(CauseChain.of(failure)) : Optional.empty();
     }
 
     private static Optional<String> firstRule(List<Throwable> chain) {
         Set<Throwable> seen = Collections.newSetFromMap(new IdentityHashMap<>());
         Deque<Throwable> open = new ArrayDeque<>(chain);
-        while (!open.isEmpty() && seen.size() < MAX_CAUSES * MAX_CAUSES) {
+        while (!open.isEmpty() && seen.size() < MAX_INSPECTED) {
             Throwable next = open.remove();
             if (seen.add(next)) {
                 Optional<String> rule = TransientFailures.rule(next);
                 if (rule.isPresent()) {
                     return rule;
                 }
-                TransientFailures.nested(next).forEach(nested -> open.addAll(chain(nested)));
+                TransientFailures.nested(next).forEach(nested -> open.addAll(CauseChain.of(nested)));
             }
         }
         return Optional.empty();

@@ -4,10 +4,10 @@ package dev.fanout.internal.append;
 import dev.fanout.Append;
 import dev.fanout.Status.Problem;
 import dev.fanout.StoreUnavailableException;
+import dev.fanout.internal.bridge.CauseChain;
 import dev.fanout.internal.problem.ProblemKind;
 import dev.fanout.internal.problem.RemedyText;
 import dev.fanout.internal.runtime.AsyncCalls;
-import dev.fanout.internal.runtime.Throwables;
 import dev.fanout.internal.store.AcceptedLosses;
 import dev.fanout.internal.store.Causes;
 import dev.fanout.internal.store.Inclusions;
@@ -75,8 +75,8 @@ public final class OutdatedRoutes {
                     }
                     return true;
                 })
-                .exceptionally(failure ->
-                        Throwables.chain(failure).stream().anyMatch(StoreUnavailableException.class::isInstance)
+                .exceptionally(
+                        failure -> CauseChain.of(failure).stream().anyMatch(StoreUnavailableException.class::isInstance)
                                 && reported.remove(List.of(missed.no(), type, table.children(missed))));
     }
 

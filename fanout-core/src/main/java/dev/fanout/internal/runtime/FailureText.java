@@ -4,6 +4,7 @@ package dev.fanout.internal.runtime;
 import dev.fanout.CodecException;
 import dev.fanout.FanoutException;
 import dev.fanout.OutageException;
+import dev.fanout.internal.bridge.CauseChain;
 import dev.fanout.internal.json.JacksonExceptionRedactor;
 import dev.fanout.internal.store.StoredCauses;
 import java.util.ArrayList;
@@ -147,7 +148,7 @@ public final class FailureText {
     private static List<Link> links(Throwable failure) {
         List<Link> links = new ArrayList<>();
         boolean classOnly = false;
-        for (Throwable link : Throwables.chain(failure)) {
+        for (Throwable link : CauseChain.of(failure)) {
             links.add(new Link(link, classOnly ? link.getClass().getName() : Throwables.text(link), classOnly));
             classOnly |= link instanceof CodecException || JacksonExceptionRedactor.isJackson(link);
         }

@@ -1,20 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.runtime;
 
+import dev.fanout.internal.bridge.CauseChain;
 import dev.fanout.internal.bridge.SqlErrorRedactor;
 import dev.fanout.internal.json.JacksonExceptionRedactor;
-import java.util.ArrayList;
-import java.util.Collections;
-import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Objects;
-import java.util.Set;
 
 /** Safely inspects exceptions thrown by application code. */
 public final class Throwables {
-
-    /** The maximum number of causes to inspect. */
-    private static final int MAX_CAUSES = 100;
 
     private Throwables() {}
 
@@ -36,7 +30,7 @@ public final class Throwables {
 
     /** Replaces the messages of a Jackson exception in the chain, and of its causes, wherever the text repeats them. */
     private static String redacted(String text, Throwable wrapper) {
-        List<Throwable> fromJackson = chain(wrapper).stream()
+        List<Throwable> fromJackson = CauseChain.of(wrapper).stream()
                 .dropWhile(link -> !JacksonExceptionRedactor.isJackson(link))
                 .toList();
         for (Throwable link : fromJackson) {
@@ -50,21 +44,5 @@ public final class Throwables {
             }
         }
         return text;
-    }
-
-    /** Returns the exception and its causes, up to the first that cannot be read. */
-    public static List<Throwable> chain(Throwable cause) {
-        List<Throwable> chain = new ArrayList<>();
-        Set<Throwable> seen = Collections.newSetFromMap(new IdentityHashMap<>());
-        try {
-            for (Throwable link = cause;
-                    link != null && chain.size() < MAX_CAUSES && seen.add(link);
-                    link = link.getCause()) {
-                chain.add(link);
-            }
-            return chain;
-        } catch (RuntimeException | StackOverflowError broken) {
-            return chain;
-        }
     }
 }

@@ -4,6 +4,7 @@ package dev.fanout.kafka;
 import dev.fanout.Event;
 import dev.fanout.OutageException;
 import dev.fanout.Outcome;
+import dev.fanout.internal.bridge.CauseChain;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -331,7 +332,7 @@ final class OrderedProducer {
     }
 
     private static String remedy(Throwable failure) {
-        for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
+        for (Throwable cause : CauseChain.of(failure)) {
             if (cause instanceof AuthenticationException) {
                 return "correct the producer's credentials";
             } else if (cause instanceof AuthorizationException) {

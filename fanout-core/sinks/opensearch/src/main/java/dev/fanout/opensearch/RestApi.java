@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.fanout.FanoutException;
 import dev.fanout.OutageException;
+import dev.fanout.internal.bridge.CauseChain;
 import jakarta.json.JsonException;
 import jakarta.json.JsonObject;
 import jakarta.json.JsonValue;
@@ -257,7 +258,7 @@ final class RestApi {
 
     /** Recovers the response that a transport has reported as an exception, or throws if there was no response. */
     private Reply errorReply(Call call, ExecutionException failure) throws InterruptedException {
-        for (Throwable cause = failure.getCause(); cause != null; cause = cause.getCause()) {
+        for (Throwable cause : CauseChain.of(failure.getCause())) {
             Matcher response = ERROR_RESPONSE.matcher(String.valueOf(cause.getMessage()));
             if (response.find()) {
                 return new Reply(Integer.parseInt(response.group(1)), parse(response.group(2)));

@@ -7,6 +7,7 @@ import com.rabbitmq.client.ShutdownSignalException;
 import dev.fanout.FanoutException;
 import dev.fanout.OutageException;
 import dev.fanout.Outcome;
+import dev.fanout.internal.bridge.CauseChain;
 import java.security.cert.CertificateException;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import org.jspecify.annotations.Nullable;
@@ -85,7 +86,7 @@ record Failures(String exchange, boolean skipsUnroutable) {
     /** Returns the outage for an exception of the client. */
     Outcome of(Throwable failure) {
         Throwable root = failure;
-        for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
+        for (Throwable cause : CauseChain.of(failure)) {
             if (cause instanceof CertificateException) {
                 return outage(
                         String.valueOf(cause.getMessage()),

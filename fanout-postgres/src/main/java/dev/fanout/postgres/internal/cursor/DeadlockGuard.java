@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.postgres.internal.cursor;
 
+import dev.fanout.internal.bridge.CauseChain;
 import dev.fanout.internal.bridge.SharedTransaction;
 import dev.fanout.internal.store.Platform;
 import dev.fanout.postgres.internal.jdbc.BackendCancel;
@@ -205,8 +206,7 @@ final class DeadlockGuard implements SharedTransaction, AutoCloseable {
 
     /** Records a failure, in case the server has ended the conflict first. The handler may catch that error. */
     void failed(Throwable failure) {
-        Throwable cause = failure;
-        for (int depth = 0; cause != null && depth < 10; depth++, cause = cause.getCause()) {
+        for (Throwable cause : CauseChain.of(failure)) {
             if (shared
                     && cause instanceof SQLException sql
                     && LOCK_ERRORS.contains(String.valueOf(sql.getSQLState()))) {

@@ -3,11 +3,13 @@ package dev.fanout.postgres.internal.jdbc;
 
 import dev.fanout.FanoutException;
 import dev.fanout.StoreUnavailableException;
+import dev.fanout.internal.bridge.CauseChain;
 import dev.fanout.internal.bridge.SqlState;
 import dev.fanout.internal.store.UnreadableException;
 import dev.fanout.postgres.SqlFailedException;
 import java.sql.SQLException;
 import java.sql.SQLTransientConnectionException;
+import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -25,8 +27,6 @@ public final class SqlFailures {
 
     /** The state that the function refuse_writes raises. */
     private static final String SEQUENCES_BEHIND = "53000";
-
-    private static final int MAX_CAUSES = 10;
 
     private SqlFailures() {}
 
@@ -57,10 +57,8 @@ public final class SqlFailures {
 
     /** Returns the message of the root cause, because pools wrap the server's error. */
     public static String reason(Throwable failure) {
-        Throwable deepest = failure;
-        for (int depth = 0; depth < MAX_CAUSES && deepest.getCause() != null; depth++) {
-            deepest = deepest.getCause();
-        }
+        List<Throwable> chain = CauseChain.of(failure);
+        Throwable deepest = chain.get(chain.size() - 1);
         return Objects.requireNonNullElse(
                 deepest.getMessage(), deepest.getClass().getName());
     }

@@ -5,6 +5,7 @@ import dev.fanout.ClosedException;
 import dev.fanout.FanoutException;
 import dev.fanout.OutageException;
 import dev.fanout.StoreUnavailableException;
+import dev.fanout.internal.bridge.CauseChain;
 import dev.fanout.internal.bridge.SqlErrorRedactor;
 import dev.fanout.internal.bridge.SqlState;
 import dev.fanout.internal.store.StoredCauses;
@@ -22,7 +23,6 @@ public final class Failures {
     /** The SQLSTATE of a missing privilege, and of a read that row-level security would filter. */
     public static final String DENIED = "42501";
 
-    private static final int MAX_DEPTH = 20;
     private static final int MAX_LENGTH = 500;
 
     private Failures() {}
@@ -130,8 +130,7 @@ public final class Failures {
     }
 
     private static <E extends Throwable> @Nullable E find(Throwable failure, Class<E> type) {
-        Throwable cause = failure;
-        for (int depth = 0; cause != null && depth < MAX_DEPTH; depth++, cause = cause.getCause()) {
+        for (Throwable cause : CauseChain.of(failure)) {
             if (type.isInstance(cause)) {
                 return type.cast(cause);
             }

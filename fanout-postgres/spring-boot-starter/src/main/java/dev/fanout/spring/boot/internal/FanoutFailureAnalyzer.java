@@ -2,6 +2,7 @@
 package dev.fanout.spring.boot.internal;
 
 import dev.fanout.StartRefusedException;
+import dev.fanout.internal.bridge.CauseChain;
 import dev.fanout.spring.boot.EventAppender;
 import java.sql.SQLException;
 import java.util.stream.Stream;
@@ -18,13 +19,9 @@ import org.springframework.util.StringUtils;
 @Order(Ordered.HIGHEST_PRECEDENCE)
 final class FanoutFailureAnalyzer implements FailureAnalyzer {
 
-    /** Bounds the search through a chain of causes, which may be cyclic. */
-    private static final int MAX_CAUSES = 100;
-
     @Override
     public @Nullable FailureAnalysis analyze(Throwable failure) {
-        Throwable cause = failure;
-        for (int depth = 0; cause != null && depth < MAX_CAUSES; depth++, cause = cause.getCause()) {
+        for (Throwable cause : CauseChain.of(failure)) {
             if (cause instanceof StartRefusedException refused) {
                 return refusal(refused);
             }
