@@ -1,14 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout;
 
-import java.time.DateTimeException;
+import dev.fanout.internal.bridge.Units;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,7 +21,6 @@ public final class HistoryPolicy {
 
     private static final HistoryPolicy ALL = new HistoryPolicy(false, null);
     private static final HistoryPolicy LATEST = new HistoryPolicy(true, null);
-    private static final Pattern AMOUNT = Pattern.compile("(\\d{1,13})(ms|s|m|h|d)");
 
     private final boolean latest;
     private final @Nullable Duration window;
@@ -81,32 +78,16 @@ public final class HistoryPolicy {
      */
     public static HistoryPolicy parse(String text) {
         String word = Objects.requireNonNull(text, "text").strip().toLowerCase(Locale.ROOT);
-        try {
-            return switch (word) {
-                case "all" -> ALL;
-                case "latest" -> LATEST;
-                default -> window(duration(word));
-            };
-        } catch (DateTimeException invalid) {
-            throw new IllegalArgumentException(
-                    "'" + FanoutException.oneLine(text)
-                            + "' is not a history policy; use all, latest, or a window with its unit, such as 7d or 12h",
-                    invalid);
-        }
-    }
-
-    private static Duration duration(String word) {
-        Matcher parts = AMOUNT.matcher(word);
-        if (!parts.matches()) {
-            return Duration.parse(word);
-        }
-        long amount = Long.parseLong(parts.group(1));
-        return switch (parts.group(2)) {
-            case "ms" -> Duration.ofMillis(amount);
-            case "s" -> Duration.ofSeconds(amount);
-            case "m" -> Duration.ofMinutes(amount);
-            case "h" -> Duration.ofHours(amount);
-            default -> Duration.ofDays(amount);
+        return switch (word) {
+            case "all" -> ALL;
+            case "latest" -> LATEST;
+            default ->
+                window(
+                        Units.parseDuration(word)
+                                .orElseThrow(
+                                        () -> new IllegalArgumentException(
+                                                "'" + FanoutException.oneLine(text)
+                                                        + "' is not a history policy; use all, latest, or a window with its unit, such as 7d or 12h")));
         };
     }
 
@@ -128,16 +109,6 @@ public final class HistoryPolicy {
         if (window == null) {
             return latest ? "latest" : "all";
         }
-        long millis = window.toMillis();
-        if (millis % 86_400_000 == 0) {
-            return window.toDays() + "d";
-        }
-        if (millis % 3_600_000 == 0) {
-            return window.toHours() + "h";
-        }
-        if (millis % 60_000 == 0) {
-            return window.toMinutes() + "m";
-        }
-        return millis % 1_000 == 0 ? window.toSeconds() + "s" : millis + "ms";
+        return Units.exactDuration(window);
     }
 }

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout;
 
+import dev.fanout.internal.bridge.Units;
 import java.time.Duration;
-import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -17,8 +18,7 @@ import java.util.regex.Pattern;
 public record Rate(long events, Duration period) {
 
     private static final long MAX_EVENTS = 1_000_000_000;
-    private static final Pattern TEXT = Pattern.compile("([0-9]{1,10}) */ *([0-9]{0,5}) *(s|min|m|h|d)");
-    private static final List<String> UNITS = List.of("d", "h", "min", "s");
+    private static final Pattern TEXT = Pattern.compile("([0-9]{1,10}) */ *(?:([a-z]+)|(.+))");
 
     /**
      * Checks the numbers.
@@ -77,21 +77,14 @@ public record Rate(long events, Duration period) {
      */
     public static Rate parse(String text) {
         Matcher parts = TEXT.matcher(text.strip());
-        if (!parts.matches()) {
+        Optional<Duration> period = parts.matches()
+                ? Units.parseDuration(parts.group(2) != null ? "1" + parts.group(2) : parts.group(3))
+                : Optional.empty();
+        if (period.isEmpty()) {
             throw new IllegalArgumentException(
                     Texts.quoted(text) + " is not a rate such as 50/s, 100/min, 1000/h, 5000/d or 300/15min");
         }
-        long units = parts.group(2).isEmpty() ? 1 : Long.parseLong(parts.group(2));
-        return new Rate(Long.parseLong(parts.group(1)), Duration.ofSeconds(units * seconds(parts.group(3))));
-    }
-
-    private static long seconds(String unit) {
-        return switch (unit) {
-            case "s" -> 1;
-            case "h" -> 3_600;
-            case "d" -> 86_400;
-            default -> 60;
-        };
+        return new Rate(Long.parseLong(parts.group(1)), period.get());
     }
 
     /** {@return the number of events per second} */
@@ -102,11 +95,6 @@ public record Rate(long events, Duration period) {
     /** Returns the text that {@link #parse} reads. */
     @Override
     public String toString() {
-        String unit = UNITS.stream()
-                .filter(one -> period.toSeconds() % seconds(one) == 0)
-                .findFirst()
-                .orElseThrow();
-        long units = period.toSeconds() / seconds(unit);
-        return events + "/" + (units == 1 ? "" : Long.toString(units)) + unit;
+        return events + "/" + Units.exactDuration(period).replace("m", "min").replaceFirst("^1(?=\\D)", "");
     }
 }

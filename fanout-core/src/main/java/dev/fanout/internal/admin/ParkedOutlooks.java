@@ -4,6 +4,7 @@ package dev.fanout.internal.admin;
 import static dev.fanout.internal.admin.ProblemText.count;
 
 import dev.fanout.internal.bridge.ParkedOutlook;
+import dev.fanout.internal.bridge.Units;
 import dev.fanout.internal.failure.FailurePolicy;
 import dev.fanout.internal.store.AttemptLimit;
 import dev.fanout.internal.store.Layout.Attachment;
@@ -117,14 +118,7 @@ record ParkedOutlooks(AttemptLimit limit, @Nullable List<Duration> schedule, boo
         return "fanout has given up" + (state.failures() > 0 ? " after " + count(state.failures(), "attempt") : "");
     }
 
-    /** Rounds to the nearest unit, because an interval is already a little shorter when it is shown. */
     private String when(Instant at) {
-        long seconds = Duration.between(now, at).plusMillis(500).toSeconds();
-        if (paused) {
-            return "after a resume";
-        } else if (seconds < 120) {
-            return seconds < 1 ? "now" : "in " + seconds + " s";
-        }
-        return seconds < 115 * 60 ? "in " + (seconds + 30) / 60 + " min" : "in " + (seconds + 1_800) / 3_600 + " h";
+        return paused ? "after a resume" : Units.dueIn(Duration.between(now, at));
     }
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.admin;
 
+import static dev.fanout.internal.bridge.Units.duration;
 import static dev.fanout.internal.problem.RemedyText.tenantOption;
 import static dev.fanout.internal.problem.RemedyText.word;
 
@@ -9,7 +10,6 @@ import dev.fanout.Rate;
 import dev.fanout.RateLimits;
 import dev.fanout.Status;
 import dev.fanout.internal.store.FailureFacts.FailedEvent;
-import java.time.Duration;
 import java.util.Locale;
 
 /** Formats the numbers and commands in a problem's text. */
@@ -53,19 +53,6 @@ final class ProblemText {
         return "Once the filter has parked the entity, run `fanout parked discard --instance="
                 + word(instance) + tenantOption(entity) + " -- " + queue + " " + word(entity.type()) + " "
                 + word(entity.id()) + "`.";
-    }
-
-    static String duration(Duration duration) {
-        if (duration.toDays() > 0) {
-            return duration.toDays() + "d" + duration.toHoursPart() + "h";
-        }
-        if (duration.toHours() > 0) {
-            return duration.toHours() + "h" + duration.toMinutesPart() + "m";
-        }
-        if (duration.toMinutes() > 0) {
-            return duration.toMinutes() + "m" + duration.toSecondsPart() + "s";
-        }
-        return duration.toSeconds() > 0 || duration.isZero() ? duration.toSeconds() + "s" : duration.toMillis() + "ms";
     }
 
     static String naming(FailedEvent event) {

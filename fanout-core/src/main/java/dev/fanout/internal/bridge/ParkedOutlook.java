@@ -7,7 +7,7 @@ import java.util.Optional;
 /**
  * What follows for a parked entity if no operator acts.
  *
- * @param describe a phrase such as "attempt 1 of 3, next retry in 10 s, then the fallback"
+ * @param describe a phrase such as "attempt 1 of 3, next retry in 10s, then the fallback"
  * @param nextRetryAt when the next call is due, by the database's clock; empty if none is scheduled
  * @param warning the sentence that tells an operator that a requeue may use up an attempt; empty if it cannot
  */

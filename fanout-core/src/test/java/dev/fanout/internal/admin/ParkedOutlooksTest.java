@@ -21,23 +21,23 @@ class ParkedOutlooksTest {
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
             # limit | facts | failures | retries | what follows | attempt at stake
-            3 | fallback retryable automatic         | 1 | 1  | attempt 1 of 3, next retry in 10 s, then the fallback | 2 of 3.
-            3 | retryable automatic                  | 2 | 2  | attempt 2 of 3, next retry in 20 s, then it stays parked | 3 of 3, and the event stays parked.
-            3 | fallback retryable declared          | 2 | 9  | attempt 2 of 3, next retry in 2 h, then the fallback | 3 of 3, and the event goes to the fallback.
-            3 | fallback retryable automatic         | 0 | 0  | no attempt of 3 has counted, next retry in 5 s | 1 of 3.
+            3 | fallback retryable automatic         | 1 | 1  | attempt 1 of 3, next retry in 10s, then the fallback | 2 of 3.
+            3 | retryable automatic                  | 2 | 2  | attempt 2 of 3, next retry in 20s, then it stays parked | 3 of 3, and the event stays parked.
+            3 | fallback retryable declared          | 2 | 9  | attempt 2 of 3, next retry in 2h, then the fallback | 3 of 3, and the event goes to the fallback.
+            3 | fallback retryable automatic         | 0 | 0  | no attempt of 3 has counted, next retry in 5s | 1 of 3.
             3 | fallback retryable automatic         | 0 | 55 | fanout has given up | 1 of 3.
             3 | fallback retryable automatic         | 3 | 2  | the attempts are used up, the fallback runs now |
             3 | fallback                             | 1 | 0  | the attempts are used up, the fallback runs now |
-            3 | fallback handed retryable automatic  | 4 | 0  | the attempts are used up, the fallback runs in 5 s |
+            3 | fallback handed retryable automatic  | 4 | 0  | the attempts are used up, the fallback runs in 5s |
             3 | fallback handed retryable automatic  | 9 | 55 | fanout has given up on the fallback |
             3 | none                                 | 3 | 2  | fanout has given up after 3 attempts |
             3 | requeue                              | 4 | 0  | attempt 4, next retry now |
-            0 | retryable automatic                  | 7 | 3  | attempt 7, next retry in 45 s |
+            0 | retryable automatic                  | 7 | 3  | attempt 7, next retry in 45s |
             0 | retryable automatic paused           | 7 | 3  | attempt 7, next retry after a resume |
             0 | retryable automatic                  | 60 | 55 | fanout has given up after 60 attempts |
             0 | retryable automatic stale            | 7 | 3  | fanout has given up after 7 attempts |
             0 | retryable declared stale             | 7 | 0  | attempt 7, next retry now |
-            0 | retryable declared                   | 5 | 0  | attempt 5, next retry in 10 min |
+            0 | retryable declared                   | 5 | 0  | attempt 5, next retry in 10m |
             0 | declared                             | 1 | 0  | fanout has given up after 1 attempt |
             0 | retryable                            | 5 | 0  | fanout has given up after 5 attempts |
             0 | retryable unknown                    | 5 | 0  | retried only if the handler declares a retrySchedule |

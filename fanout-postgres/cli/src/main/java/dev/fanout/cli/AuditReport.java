@@ -8,6 +8,7 @@ import dev.fanout.Audits.Summary;
 import dev.fanout.EntityRef;
 import dev.fanout.Status;
 import dev.fanout.internal.bridge.EngineAccess;
+import dev.fanout.internal.bridge.Units;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -96,7 +97,7 @@ final class AuditReport {
         Table table = new Table(
                 "AUDIT", "STATE", "MISSING", "DIFFERENT", "EXCESS", "LAST PASS", "CHECKED", "SKIPPED", "REPAIRED");
         for (Summary audit : all) {
-            String age = Durations.format(audit.age());
+            String age = Units.duration(audit.age());
             table.add(
                     audit.name() + (audit.shadow() ? " (shadow)" : ""),
                     Text.label(audit.state()) + (audit.progress() > 0 ? " (" + audit.progress() + ")" : ""),

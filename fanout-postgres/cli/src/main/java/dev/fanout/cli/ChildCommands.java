@@ -1,14 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.cli;
 
+import dev.fanout.internal.bridge.Units;
 import java.time.Duration;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.TypeConversionException;
 
 /** The commands that change a child's state. Repeating one succeeds and changes nothing. */
 final class ChildCommands {
@@ -72,7 +70,7 @@ final class ChildCommands {
         @Override
         public Exit run(Session session) {
             session.requireAttached(child);
-            String text = Durations.format(delay);
+            String text = Units.duration(delay);
             if (session.fanout().children().list().stream()
                     .anyMatch(stored ->
                             stored.name().equals(child) && stored.delay().compareTo(delay) > 0)) {
@@ -89,22 +87,11 @@ final class ChildCommands {
         }
     }
 
-    /** Also accepts zero and days, which a timeout does not. */
+    /** Also accepts zero, which a timeout does not. */
     static final class DelayConverter implements ITypeConverter<Duration> {
-
-        private static final Pattern DAYS = Pattern.compile("(\\d{1,5})d");
-
         @Override
         public Duration convert(String text) {
-            Matcher days = DAYS.matcher(text);
-            if (days.matches()) {
-                return Duration.ofDays(Long.parseLong(days.group(1)));
-            }
-            try {
-                return text.matches("0(ms|s|m|h)?") ? Duration.ZERO : Durations.parse(text);
-            } catch (TypeConversionException invalid) {
-                throw new TypeConversionException("expected a duration such as 0, 30s, 2h or 3d");
-            }
+            return Durations.parse(text, Duration.ZERO);
         }
     }
 

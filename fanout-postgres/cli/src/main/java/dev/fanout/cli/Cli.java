@@ -34,6 +34,9 @@ final class Cli {
         Secrets secrets = new Secrets(arguments);
         Output output = new Output(terminal, options, secrets);
         try (Session session = new Session(options, environment, output, secrets)) {
+            for (int i = 0; i < arguments.size(); i++) {
+                CommandFailure.requireDecoded("argument " + (i + 1), arguments.get(i));
+            }
             return execute(parser(options).parseArgs(arguments.toArray(String[]::new)), session)
                     .code();
         } catch (RuntimeException e) {
@@ -54,7 +57,7 @@ final class Cli {
 
     static CommandLine parser(RootCommand options) {
         return new CommandLine(options)
-                .registerConverter(Duration.class, Durations::parse)
+                .registerConverter(Duration.class, text -> Durations.parse(text, Duration.ofMillis(1)))
                 .registerConverter(Rate.class, Cli::parseRate)
                 // An id may start with '@' or '-'.
                 .setExpandAtFiles(false)

@@ -25,6 +25,16 @@ final class CommandFailure extends RuntimeException {
         return new CommandFailure(Exit.USAGE, problem, remedy);
     }
 
+    /** Refuses text in which the JVM has replaced bytes that it could not decode. Never quotes it: it may be a password. */
+    static void requireDecoded(String name, String text) {
+        if (text.indexOf('\uFFFD') >= 0) {
+            throw usage(
+                    name + " has bytes that the locale's encoding, " + System.getProperty("native.encoding")
+                            + ", cannot decode",
+                    "Give it as UTF-8, in a UTF-8 locale such as LC_ALL=C.UTF-8.");
+        }
+    }
+
     Exit exit() {
         return exit;
     }

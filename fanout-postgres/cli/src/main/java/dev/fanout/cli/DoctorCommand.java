@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.cli;
 
+import static dev.fanout.internal.bridge.Units.bytes;
+
 import dev.fanout.FanoutException;
 import dev.fanout.Status;
 import dev.fanout.internal.store.TableSize;
@@ -147,14 +149,5 @@ final class DoctorCommand implements Action {
                 size.bytes(),
                 "bytesPerDay",
                 size.bytesPerDay().stream().boxed().findAny());
-    }
-
-    private static String bytes(long bytes) {
-        if (Math.abs(bytes) < 1L << 20) {
-            return bytes / 1024 + " KiB";
-        }
-        return Math.abs(bytes) < 1L << 30
-                ? String.format(Locale.ROOT, "%.1f MiB", bytes / 0x1p20)
-                : String.format(Locale.ROOT, "%.1f GiB", bytes / 0x1p30);
     }
 }

@@ -4,6 +4,7 @@ package dev.fanout.cli;
 import dev.fanout.Inspector.DocumentRefresh;
 import dev.fanout.Inspector.DocumentStatus;
 import dev.fanout.internal.bridge.EngineAccess;
+import dev.fanout.internal.bridge.Units;
 import dev.fanout.internal.store.DocumentFailure;
 import dev.fanout.internal.store.DocumentWatch;
 import java.util.ArrayList;
@@ -92,7 +93,7 @@ final class DocumentReport {
                     progress(status.refreshDone(), status.refreshTotal()),
                     status.heldDeletions(),
                     status.failing(),
-                    status.sweepAge().map(age -> Durations.format(age) + " ago").orElse("never"),
+                    status.sweepAge().map(age -> Units.duration(age) + " ago").orElse("never"),
                     status.sweepRepairs());
         }
         return table.linesOr("No application has declared documents.");

@@ -4,6 +4,7 @@ package dev.fanout.cli;
 import dev.fanout.HistoryPolicy;
 import dev.fanout.Inspector;
 import dev.fanout.Rebuilds;
+import dev.fanout.internal.bridge.Units;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -60,7 +61,7 @@ final class HistoryPolicyCommand implements Action {
                         stored.isEmpty()
                                 ? stream + " has no history policy: it keeps all events, or follows its parent stream."
                                 : stream + " has the history policy " + shown + ". Every event stays for at least the"
-                                        + " log's retention, " + Durations.format(retention) + ".");
+                                        + " log's retention, " + Units.duration(retention) + ".");
         return Exit.OK;
     }
 

@@ -28,8 +28,8 @@ public final class Main {
         PrintStream out = new PrintStream(new FileOutputStream(FileDescriptor.out), true, UTF_8);
         PrintStream err = new PrintStream(new FileOutputStream(FileDescriptor.err), true, UTF_8);
         System.setErr(err);
-        List<String> arguments = ProcessText.arguments(args);
-        Map<String, String> environment = ProcessText.environment();
+        List<String> arguments = List.of(args);
+        Map<String, String> environment = System.getenv();
         configureLogging(arguments.contains("--verbose"));
         if (environment.containsKey("HOME") && !environment.containsKey("PGPASSFILE")) {
             // libpq looks for .pgpass in HOME. The driver looks in user.home, which ignores HOME.

@@ -8,6 +8,7 @@ import dev.fanout.StartRefusedException;
 import dev.fanout.Status;
 import dev.fanout.StoreUnavailableException;
 import dev.fanout.internal.bridge.EngineAccess;
+import dev.fanout.internal.bridge.Units;
 import dev.fanout.internal.problem.RebuildProblems;
 import dev.fanout.internal.store.OrderedHistory;
 import java.time.Duration;
@@ -327,7 +328,7 @@ final class RebuildCommand implements Action {
                         problem -> problem.kind().replace("rebuild_", "").replace('_', ' '))
                 .orElse(Text.label(rebuild.state()));
         lines.add("Rebuild of " + child + ": " + state + " after "
-                + Durations.format(rebuild.elapsed()) + ", " + Text.events(rebuild.applied()) + " applied, "
+                + Units.duration(rebuild.elapsed()) + ", " + Text.events(rebuild.applied()) + " applied, "
                 + Text.entities(rebuild.parked()) + " parked");
         rebuild.tables()
                 .forEach(table -> lines.add("  table "

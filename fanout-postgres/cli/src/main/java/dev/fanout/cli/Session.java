@@ -60,7 +60,13 @@ final class Session implements AutoCloseable {
         return options.schema;
     }
 
+    /** Returns the environment, unless the JVM could not decode one of fanout's or libpq's variables. */
     Map<String, String> environment() {
+        environment.forEach((name, value) -> {
+            if (name.matches("DATABASE_URL|PG[A-Z_]+|FANOUT_CONSOLE_TOKEN")) {
+                CommandFailure.requireDecoded(name, value);
+            }
+        });
         return environment;
     }
 
@@ -69,7 +75,7 @@ final class Session implements AutoCloseable {
         if (source != null) {
             return source;
         }
-        PGSimpleDataSource resolved = ConnectionSettings.resolve(options.url, environment);
+        PGSimpleDataSource resolved = ConnectionSettings.resolve(options.url, environment());
         // Masking a password that is also a visible name would reveal it, and garble the message.
         List<@Nullable String> visible =
                 Arrays.asList("fanout", schema(), resolved.getUser(), resolved.getDatabaseName());

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.cli;
 
+import dev.fanout.internal.bridge.Units;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -30,7 +31,7 @@ final class Table {
 
     static String format(Object cell) {
         if (cell instanceof Duration duration) {
-            return Durations.format(duration);
+            return Units.duration(duration);
         }
         if (cell instanceof Instant instant) {
             return Text.time(instant);

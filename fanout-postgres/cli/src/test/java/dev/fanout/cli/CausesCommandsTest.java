@@ -55,10 +55,10 @@ class CausesCommandsTest {
             node.inTransaction(tx -> node.append(tx, Append.to("order", "7").eventJson("placed", "{}")));
 
             eventually(() ->
-                    run("parked list charge").out().contains("attempt 1 of 3, next retry in 2 h, then the fallback"));
+                    run("parked list charge").out().contains("attempt 1 of 3, next retry in 2h, then the fallback"));
             assertThat(run("parked show charge order 7").exits(0).out())
                     .contains("Next:     attempt 1 of 3", "uses up attempt 2 of 3", "To retry now:");
-            assertThat(run("trace order 7").exits(0).out()).contains("attempt 1 of 3, next retry in 2 h");
+            assertThat(run("trace order 7").exits(0).out()).contains("attempt 1 of 3, next retry in 2h");
             assertThat(run("retry charge order 7 --tenant=acme").exits(4).err()).contains("It exists in:");
             assertThat(run("timers order 7 --tenant=acme").exits(0).out()).contains("It exists in:");
             assertThat(run("parked show charge order 7 --json")
@@ -67,7 +67,7 @@ class CausesCommandsTest {
                             .isString())
                     .isTrue();
             assertThat(run("parked requeue charge order 7").exits(0).out()).contains("uses up attempt 2 of 3");
-            eventually(() -> run("parked list charge").out().contains("attempt 2 of 3, next retry in 2 h"));
+            eventually(() -> run("parked list charge").out().contains("attempt 2 of 3, next retry in 2h"));
             assertThat(run("parked requeue charge --all").exits(0).out()).contains("uses up one of its 3 attempts");
 
             eventually(() -> node.status().allChildren().stream()

@@ -13,6 +13,7 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
@@ -77,11 +78,11 @@ class RunnableJarIT {
             Run status = run(environment, "status").exits(2);
             assertThat(status.out()).contains("größer als 日本");
             assertThat(status.err()).isEmpty();
-            assertThat(run(environment, "trace asset \"$(printf '\\303\\251')\" --json")
-                            .exits(0)
-                            .json()
-                            .at("/entity/id")
-                            .asString())
+            String trace = "trace asset \"$(printf '\\303\\251')\" --json";
+            assertThat(run(environment, trace).exits(64).err()).contains("argument 3", "LC_ALL=C.UTF-8");
+            Map<String, String> utf8 = new HashMap<>(environment);
+            utf8.put("LC_ALL", "C.UTF-8");
+            assertThat(run(utf8, trace).exits(0).json().at("/entity/id").asString())
                     .isEqualTo("é");
             run(environment, "detach search").exits(5);
             database.execute("create table note (id integer primary key, document jsonb)");

@@ -48,7 +48,7 @@ class SettingsCommandTest {
                     .containsPattern("maxAttempts +3")
                     .containsPattern("fallback +yes")
                     .containsPattern("timeout +45s")
-                    .containsPattern("retrySchedule +10s, 1m0s")
+                    .containsPattern("retrySchedule +10s, 1m\\b")
                     .containsPattern("noRetryOn +java.lang.ArithmeticException")
                     .containsPattern("joins +no")
                     .containsPattern("charge +50/s +application");

@@ -7,6 +7,7 @@ import java.time.Duration;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import picocli.CommandLine;
 
@@ -81,5 +82,36 @@ class UsageTest {
                         .path("sql")
                         .asString())
                 .contains("V8");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1d, P1D", "1d2h, PT26H", "1m30s, PT90S", "15min, PT15M", "500ms, PT0.5S", "30, PT30S"})
+    void an_option_takes_the_durations_that_the_commands_print(String text, Duration duration) {
+        Duration parsed = Cli.parser(new RootCommand())
+                .parseArgs("status", "--late", text)
+                .subcommand()
+                .matchedOptionValue("--late", Duration.ZERO);
+
+        assertThat(parsed).isEqualTo(duration);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"0", "0s", "PT-1S", "PT0.0001S", "36501d", "1.5h", "soon"})
+    void an_unusable_duration_is_refused_with_examples(String text) {
+        assertThat(Run.of(Map.of(), "watch", "--interval", text).exits(64).err())
+                .contains("--interval", "from 1ms to 36500d, such as");
+    }
+
+    @Test
+    void text_that_the_locale_could_not_decode_is_refused_by_name() {
+        String damaged = "s3cret\uFFFD";
+
+        assertThat(Run.of(Map.of(), "trace", "asset", damaged).exits(64).err())
+                .contains("argument 3 has bytes", "LC_ALL=C.UTF-8")
+                .doesNotContain("s3cret");
+        assertThat(Run.of(Map.of("PGPASSWORD", damaged), "status").exits(64).err())
+                .contains("PGPASSWORD has bytes", "LC_ALL=C.UTF-8")
+                .doesNotContain("s3cret");
+        assertThat(Run.of(Map.of("PWD", damaged), "status").exits(64).err()).contains("no database is given");
     }
 }

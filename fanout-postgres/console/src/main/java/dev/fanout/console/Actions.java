@@ -7,6 +7,7 @@ import dev.fanout.Rebuild;
 import dev.fanout.Rebuilds;
 import dev.fanout.StartRefusedException;
 import dev.fanout.internal.bridge.EngineAccess;
+import dev.fanout.internal.bridge.Units;
 import dev.fanout.internal.problem.DiscardRefusals;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -156,7 +157,7 @@ final class Actions {
     private static String inTheFormsWords(String message) {
         String text = message.replaceFirst("^child ", "The handler ")
                 .replaceAll("\\bpass (?=[A-Z_]{5,}\\b)", "select ")
-                .replace(REBUILD_TIMEOUT.toString(), Formats.duration(REBUILD_TIMEOUT))
+                .replace(REBUILD_TIMEOUT.toString(), Units.duration(REBUILD_TIMEOUT))
                 .replace(", or allow more time", "");
         for (Rebuilds.Option option : Rebuilds.Option.values()) {
             String label = switch (option) {

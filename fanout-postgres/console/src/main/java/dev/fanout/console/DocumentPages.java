@@ -7,6 +7,7 @@ import dev.fanout.Inspector.DocumentRefresh;
 import dev.fanout.Inspector.DocumentStatus;
 import dev.fanout.Status;
 import dev.fanout.internal.bridge.EngineAccess;
+import dev.fanout.internal.bridge.Units;
 import dev.fanout.internal.store.DocumentFailure;
 import dev.fanout.internal.store.DocumentWatch;
 import java.util.ArrayList;
@@ -98,7 +99,7 @@ final class DocumentPages {
                 .with("total", status.refreshTotal())
                 .with("held", status.heldDeletions())
                 .with("failing", status.failing())
-                .with("sweepAge", status.sweepAge().map(Formats::duration))
+                .with("sweepAge", status.sweepAge().map(Units::duration))
                 .with("sweepRepairs", status.sweepRepairs());
     }
 

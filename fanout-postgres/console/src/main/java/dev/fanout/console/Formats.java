@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.console;
 
+import dev.fanout.internal.bridge.Units;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -23,45 +24,21 @@ final class Formats {
         return count(number, "entity", "entities");
     }
 
-    static String duration(Duration duration) {
-        long seconds = duration.toSeconds();
-        if (seconds < 1) {
-            return Math.max(0, duration.toMillis()) + " ms";
-        } else if (seconds < 120) {
-            return seconds + " s";
-        } else if (seconds < 7_200) {
-            return duration.toMinutes() + " min";
-        }
-        return duration.toHours() < 48 ? duration.toHours() + " h" : number(duration.toDays()) + " days";
-    }
-
     /** Returns the values of the template {@code time}. */
     static Model time(Instant at) {
         Duration age = Duration.between(at, Instant.now());
-        return time(at, age.toSeconds() < 1 ? "just now" : duration(age) + " ago");
+        return time(at, age.toSeconds() < 1 ? "just now" : Units.duration(age) + " ago");
     }
 
     /** Returns the values of the template {@code time} for something that is scheduled. */
     static Model due(Instant at) {
-        return time(at, dueIn(Duration.between(Instant.now(), at)));
+        return time(at, Units.dueIn(Duration.between(Instant.now(), at)));
     }
 
     private static Model time(Instant at, String relative) {
         return new Model()
                 .with("iso", at.truncatedTo(ChronoUnit.MILLIS).toString())
                 .with("relative", relative);
-    }
-
-    /** Rounds to the nearest unit, because a delay of two hours is already a little shorter when a page shows it. */
-    static String dueIn(Duration wait) {
-        if (wait.toSeconds() < 1) {
-            return "now";
-        } else if (wait.toSeconds() < 120) {
-            return "in " + duration(wait);
-        }
-        ChronoUnit unit =
-                wait.toMinutes() < 115 ? ChronoUnit.MINUTES : wait.toHours() < 48 ? ChronoUnit.HOURS : ChronoUnit.DAYS;
-        return "in " + duration(wait.plus(unit.getDuration().dividedBy(2)).truncatedTo(unit));
     }
 
     /** Turns {@code CATCHING_UP} into {@code Catching up}. */
@@ -99,14 +76,5 @@ final class Formats {
             }
         }
         return html.toString();
-    }
-
-    static String bytes(long bytes) {
-        if (Math.abs(bytes) < 1L << 20) {
-            return bytes / 1024 + " KiB";
-        }
-        return Math.abs(bytes) < 1L << 30
-                ? String.format(Locale.ROOT, "%.1f MiB", bytes / 0x1p20)
-                : String.format(Locale.ROOT, "%.1f GiB", bytes / 0x1p30);
     }
 }

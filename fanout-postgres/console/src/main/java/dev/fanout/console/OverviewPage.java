@@ -8,6 +8,7 @@ import dev.fanout.Rebuild;
 import dev.fanout.Status;
 import dev.fanout.UnknownChildException;
 import dev.fanout.internal.bridge.EngineAccess;
+import dev.fanout.internal.bridge.Units;
 import dev.fanout.internal.problem.ProblemKind;
 import dev.fanout.internal.store.TableSize;
 import java.util.ArrayList;
@@ -163,7 +164,7 @@ final class OverviewPage {
         List<TableSize> sizes = tableSizes();
         model.with(
                         "diskTotal",
-                        Formats.bytes(sizes.stream().mapToLong(TableSize::bytes).sum()))
+                        Units.bytes(sizes.stream().mapToLong(TableSize::bytes).sum()))
                 .withList("tables", sizes.stream().map(OverviewPage::tableRow).toList());
     }
 
@@ -179,11 +180,11 @@ final class OverviewPage {
     private static Model tableRow(TableSize size) {
         return new Model()
                 .with("table", size.table())
-                .with("bytes", Formats.bytes(size.bytes()))
+                .with("bytes", Units.bytes(size.bytes()))
                 .with(
                         "growth",
                         size.bytesPerDay().isPresent()
-                                ? Formats.bytes(size.bytesPerDay().getAsLong())
+                                ? Units.bytes(size.bytesPerDay().getAsLong())
                                 : "–");
     }
 }

@@ -8,6 +8,7 @@ import dev.fanout.ParkedEntity;
 import dev.fanout.Queue;
 import dev.fanout.internal.bridge.EngineAccess;
 import dev.fanout.internal.bridge.ParkedOutlook;
+import dev.fanout.internal.bridge.Units;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -264,7 +265,7 @@ final class QueuePages {
 
     private static String describe(Queue.Depth depth) {
         return "Depth " + Formats.number(depth.items())
-                + (depth.items() == 0 ? "" : ", the oldest " + Formats.duration(depth.age())) + " · "
+                + (depth.items() == 0 ? "" : ", the oldest " + Units.duration(depth.age())) + " · "
                 + Formats.number(depth.dead()) + " dead";
     }
 

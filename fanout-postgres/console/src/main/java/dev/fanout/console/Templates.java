@@ -6,6 +6,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.samskivert.mustache.BasicCollector;
 import com.samskivert.mustache.Mustache;
 import com.samskivert.mustache.Template;
+import dev.fanout.internal.bridge.Units;
 import java.io.StringReader;
 import java.time.Duration;
 import java.util.Map;
@@ -75,6 +76,6 @@ final class Templates {
         if (value instanceof Long number) {
             return Formats.number(number);
         }
-        return value instanceof Duration duration ? Formats.duration(duration) : value.toString();
+        return value instanceof Duration duration ? Units.duration(duration) : value.toString();
     }
 }

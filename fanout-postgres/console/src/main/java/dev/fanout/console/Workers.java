@@ -3,6 +3,7 @@ package dev.fanout.console;
 
 import dev.fanout.StoreUnavailableException;
 import dev.fanout.internal.bridge.FanoutThread;
+import dev.fanout.internal.bridge.Units;
 import java.time.Duration;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
@@ -52,7 +53,7 @@ final class Workers {
             throw e.getCause() instanceof RuntimeException failure ? failure : new IllegalStateException(e.getCause());
         } catch (TimeoutException e) {
             throw new StoreUnavailableException(
-                    "The database did not answer within " + Formats.duration(deadline) + ".", e);
+                    "The database did not answer within " + Units.duration(deadline) + ".", e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new StoreUnavailableException("The server interrupted the request.", e);

@@ -49,7 +49,7 @@ class AuditPagesTest {
 
             assertThat(reader.page("/"))
                     .contains("Open audit", PAGE, "data-label=\"Excess\">1<")
-                    .containsPattern("Last complete pass\">\\d+ \\w+ ago<")
+                    .containsPattern("Last complete pass\">\\d+\\w+ ago<")
                     .doesNotContain("secret");
             assertThat(reader.page(PAGE))
                     .contains("&lt;img src=x&gt;", "fields are hidden")

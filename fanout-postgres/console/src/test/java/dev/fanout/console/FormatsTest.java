@@ -3,6 +3,7 @@ package dev.fanout.console;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.fanout.internal.bridge.Units;
 import java.time.Duration;
 import java.time.Instant;
 import org.junit.jupiter.api.Test;
@@ -14,16 +15,16 @@ class FormatsTest {
     @ParameterizedTest
     @CsvSource({
         "-PT1H, now",
-        "PT0.9S, now",
-        "PT45S, in 45 s",
-        "PT9M59S, in 10 min",
-        "PT90M, in 90 min",
-        "PT1H59M59S, in 2 h",
-        "PT2H55M, in 3 h",
-        "PT71H59M, in 3 days"
+        "PT0.4S, now",
+        "PT45S, in 45s",
+        "PT9M59S, in 10m",
+        "PT90M, in 1h30m",
+        "PT1H59M59S, in 2h",
+        "PT2H55M, in 3h",
+        "PT71H59M, in 3d"
     })
     void a_wait_is_rounded_to_the_nearest_unit(Duration wait, String text) {
-        assertThat(Formats.dueIn(wait)).isEqualTo(text);
+        assertThat(Units.dueIn(wait)).isEqualTo(text);
     }
 
     @Test

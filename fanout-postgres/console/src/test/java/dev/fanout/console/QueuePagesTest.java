@@ -77,7 +77,7 @@ class QueuePagesTest {
     void a_retry_that_is_due_in_two_hours_says_so() {
         for (String url : List.of("/queues?name=hooks", "/queue?name=hooks&tenant=zeta-Busy&instance=erp")) {
             assertThat(browser.get(url).find("\"Next retry\"><time[^>]*>([^<]*)<"))
-                    .isEqualTo("in 2 h");
+                    .isEqualTo("in 2h");
         }
     }
 

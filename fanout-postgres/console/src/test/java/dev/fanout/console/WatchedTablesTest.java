@@ -43,9 +43,9 @@ class WatchedTablesTest {
                     .containsOnlyOnce("The key is the id")
                     .containsOnlyOnce("A change refreshes all documents")
                     .containsOnlyOnce("Lacks an index")
-                    .contains("create index &lt;x&gt;;", "sweep ended 3 h ago", "7 repaired")
+                    .contains("create index &lt;x&gt;;", "sweep ended 3h ago", "7 repaired")
                     .doesNotContain("<x>");
-            assertThat(browser.page("/documents")).contains("3 h ago", "7 repaired");
+            assertThat(browser.page("/documents")).contains("3h ago", "7 repaired");
         }
     }
 }

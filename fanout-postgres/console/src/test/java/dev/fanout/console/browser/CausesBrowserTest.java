@@ -68,17 +68,17 @@ class CausesBrowserTest {
             browser.serve(node);
 
             browser.open("/child?name=charge");
-            browser.awaitText("#parked", "attempt 1 of 3, next retry in 2 h, then the fallback", "Retry now");
+            browser.awaitText("#parked", "attempt 1 of 3, next retry in 2h, then the fallback", "Retry now");
             check("parked-outlook");
             browser.press("#parked button.requeue");
             browser.awaitText("main", "If it fails again, this uses up attempt 2 of 3.");
             check("confirm-attempt");
             browser.press("#confirm");
-            browser.awaitText("#parked", "attempt 2 of 3, next retry in 2 h");
+            browser.awaitText("#parked", "attempt 2 of 3, next retry in 2h");
             browser.press("#requeue-all");
             browser.awaitText("main", "uses up one of its 3 attempts");
             browser.open("/parked");
-            browser.awaitText("#parked", "attempt 2 of 3, next retry in 2 h");
+            browser.awaitText("#parked", "attempt 2 of 3, next retry in 2h");
             check("parked-search");
 
             browser.open("/entity?type=order&id=7");

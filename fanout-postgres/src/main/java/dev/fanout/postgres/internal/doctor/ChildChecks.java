@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.postgres.internal.doctor;
 
+import dev.fanout.internal.bridge.Units;
 import dev.fanout.internal.problem.ProblemKind;
 import dev.fanout.internal.store.NodeLiveness;
 import dev.fanout.internal.store.NodeLiveness.Observed;
@@ -133,8 +134,8 @@ final class ChildChecks {
             } else if (unread.drops() && isClose(unread)) {
                 report.add(
                         severity(ProblemKind.RETENTION_NEAR),
-                        subject + " has an unread record that is " + Report.format(unread.age()) + " old, and stream "
-                                + unread.stream() + " keeps records for " + Report.format(unread.retention()) + ".",
+                        subject + " has an unread record that is " + Units.duration(unread.age()) + " old, and stream "
+                                + unread.stream() + " keeps records for " + Units.duration(unread.retention()) + ".",
                         "Declare a longer retention for that stream and restart a node, or let the child catch up:",
                         nextStep(unread, report));
             }

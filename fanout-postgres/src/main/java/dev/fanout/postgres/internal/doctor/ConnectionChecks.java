@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.postgres.internal.doctor;
 
+import dev.fanout.internal.bridge.Units;
 import dev.fanout.postgres.Doctor.Severity;
 import dev.fanout.postgres.internal.jdbc.PoolerDetector;
 import dev.fanout.postgres.internal.jdbc.SqlFailures;
@@ -82,7 +83,7 @@ final class ConnectionChecks {
             } else if (!roundTrip(listener)) {
                 report.add(
                         Severity.WARNING,
-                        "A notification did not reach a second connection within " + Report.format(limits.timeout())
+                        "A notification did not reach a second connection within " + Units.duration(limits.timeout())
                                 + ". A proxy drops notifications, or the connections lead to different databases.",
                         USE_DIRECT);
             }

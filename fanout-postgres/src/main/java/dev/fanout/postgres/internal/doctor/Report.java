@@ -5,7 +5,6 @@ import dev.fanout.postgres.Doctor.Check;
 import dev.fanout.postgres.Doctor.Finding;
 import dev.fanout.postgres.Doctor.Severity;
 import dev.fanout.postgres.internal.jdbc.SchemaName;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -67,18 +66,5 @@ final class Report {
         return names.size() <= MAX_NAMES
                 ? String.join(", ", names)
                 : String.join(", ", names.subList(0, MAX_NAMES)) + " and " + (names.size() - MAX_NAMES) + " more";
-    }
-
-    static String format(Duration time) {
-        if (time.toDays() > 0) {
-            return time.toDays() + " d " + time.toHoursPart() + " h";
-        }
-        if (time.toHours() > 0) {
-            return time.toHours() + " h " + time.toMinutesPart() + " min";
-        }
-        if (time.toMinutes() > 0) {
-            return time.toMinutes() + " min " + time.toSecondsPart() + " s";
-        }
-        return time.toSeconds() > 0 ? time.toSeconds() + " s" : time.toMillis() + " ms";
     }
 }

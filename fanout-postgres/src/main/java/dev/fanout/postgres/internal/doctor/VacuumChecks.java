@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.postgres.internal.doctor;
 
+import dev.fanout.internal.bridge.Units;
 import dev.fanout.postgres.Doctor.Severity;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -49,7 +50,7 @@ final class VacuumChecks {
                 report.add(
                         Severity.WARNING,
                         "Vacuum is held back by " + transaction.what() + ", open for "
-                                + Report.format(transaction.age()) + ".",
+                                + Units.duration(transaction.age()) + ".",
                         transaction.prepared()
                                 ? "Let its transaction manager resolve it. If that is gone and the work may be lost, run in its database:"
                                 : "Commit it or roll it back. If its work may be lost, end its session:",

@@ -36,12 +36,12 @@ abstract class RetryNowScenarios<T> extends MaxAttemptsFixture<T> {
         append("7");
         ParkedEntity parked = awaitParked("7", 1);
         try (Fanout<T> tool = tool()) {
-            awaitOutlook(tool, "attempt 1 of 3, next retry in 60 min, then the fallback");
+            awaitOutlook(tool, "attempt 1 of 3, next retry in 1h, then the fallback");
             assertThat(tool.children().nextRetry(CHILD, order("7")))
                     .contains(parked.lastTriedAt().plus(NEVER));
 
             tool.children().retryNow(CHILD, order("7"));
-            awaitOutlook(tool, "attempt 2 of 3, next retry in 2 h, then the fallback");
+            awaitOutlook(tool, "attempt 2 of 3, next retry in 2h, then the fallback");
             assertThat(EngineAccess.of(tool.children()).requeueWarning(CHILD, order("7")))
                     .contains("attempt 3 of 3", "goes to the fallback");
 

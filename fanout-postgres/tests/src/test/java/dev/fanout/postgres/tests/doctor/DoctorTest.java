@@ -365,7 +365,7 @@ class DoctorTest {
         database.execute("update old.node set lease_length = '1 day'");
         assertThat(findings(ofOld, Check.CHILD_NOT_RUN)).isEmpty();
 
-        only(findings(ofOld, Check.RETENTION), Check.RETENTION, Severity.WARNING, "for 7 d");
+        only(findings(ofOld, Check.RETENTION), Check.RETENTION, Severity.WARNING, "for 7d.");
         assertThat(findings(ofOld.retentionUsed(0.9), Check.RETENTION)).isEmpty();
         database.execute("delete from old.log where position = 0");
         only(findings(ofOld, Check.RETENTION), Check.RETENTION, Severity.ERROR, "has lost");
