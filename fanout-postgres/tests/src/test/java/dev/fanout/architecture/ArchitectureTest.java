@@ -94,7 +94,7 @@ class ArchitectureTest {
 
     @ArchTest
     static final ArchRule the_json_parser_needs_neither_the_engine_nor_databind = noClasses()
-            .that(JSON_TEXT)
+            .that(belongToAnyOf(JsonText.class))
             .should()
             .dependOnClassesThat(resideInAnyPackage("dev.fanout..", "tools.jackson.databind..")
                     .and(not(belongToAnyOf(JsonText.class, CodecException.class))));
