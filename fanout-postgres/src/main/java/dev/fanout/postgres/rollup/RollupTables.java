@@ -2,7 +2,7 @@
 package dev.fanout.postgres.rollup;
 
 import dev.fanout.EntityRef;
-import dev.fanout.postgres.internal.jdbc.NamedStatement;
+import dev.fanout.jdbc.internal.NamedStatement;
 import dev.fanout.postgres.internal.jdbc.Statements;
 import dev.fanout.postgres.rollup.Contribution.Member;
 import dev.fanout.postgres.rollup.internal.Changes;

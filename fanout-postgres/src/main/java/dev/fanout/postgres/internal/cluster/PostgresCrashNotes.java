@@ -4,7 +4,7 @@ package dev.fanout.postgres.internal.cluster;
 import dev.fanout.internal.store.CrashNotes;
 import dev.fanout.internal.store.FencedException;
 import dev.fanout.internal.store.Lease;
-import dev.fanout.postgres.internal.jdbc.NamedStatement;
+import dev.fanout.jdbc.internal.NamedStatement;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
 import java.sql.ResultSet;
 import java.util.List;

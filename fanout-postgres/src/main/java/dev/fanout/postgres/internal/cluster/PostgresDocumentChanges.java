@@ -2,8 +2,8 @@
 package dev.fanout.postgres.internal.cluster;
 
 import dev.fanout.internal.store.PendingChanges;
-import dev.fanout.postgres.internal.jdbc.MultiResults;
-import dev.fanout.postgres.internal.jdbc.Parameters;
+import dev.fanout.jdbc.internal.MultiResults;
+import dev.fanout.jdbc.internal.Parameters;
 import dev.fanout.postgres.internal.jdbc.PipelinedTransactions;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
 import java.sql.PreparedStatement;

@@ -5,7 +5,7 @@ import dev.fanout.EntityRef;
 import dev.fanout.internal.store.FailureFacts;
 import dev.fanout.internal.store.Lag.Failed;
 import dev.fanout.internal.store.Layout.Attachment;
-import dev.fanout.postgres.internal.jdbc.NamedStatement;
+import dev.fanout.jdbc.internal.NamedStatement;
 import dev.fanout.postgres.internal.jdbc.PipelinedTransactions;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
 import java.sql.ResultSet;

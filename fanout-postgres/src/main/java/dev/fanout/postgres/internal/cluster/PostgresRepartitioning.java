@@ -5,7 +5,7 @@ import dev.fanout.internal.store.InclusionRules;
 import dev.fanout.internal.store.Layout;
 import dev.fanout.internal.store.Lease;
 import dev.fanout.internal.store.Repartitioning;
-import dev.fanout.postgres.internal.jdbc.NamedStatement;
+import dev.fanout.jdbc.internal.NamedStatement;
 import dev.fanout.postgres.internal.jdbc.PooledConnectionRunner;
 import dev.fanout.postgres.internal.jdbc.Statements;
 import dev.fanout.postgres.internal.jdbc.StoreContext;

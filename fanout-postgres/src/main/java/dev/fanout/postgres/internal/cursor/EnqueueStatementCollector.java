@@ -7,7 +7,7 @@ import dev.fanout.internal.store.Cursors.Checkpoint;
 import dev.fanout.internal.store.Queues.Behind;
 import dev.fanout.internal.store.Queues.Enqueued;
 import dev.fanout.internal.store.Queues.Item;
-import dev.fanout.postgres.internal.jdbc.Parameters;
+import dev.fanout.jdbc.internal.Parameters;
 import java.sql.SQLException;
 import java.util.Collection;
 import java.util.HashSet;

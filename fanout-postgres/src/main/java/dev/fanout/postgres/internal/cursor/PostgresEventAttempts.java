@@ -4,7 +4,7 @@ package dev.fanout.postgres.internal.cursor;
 import dev.fanout.internal.store.AttemptLimit;
 import dev.fanout.internal.store.EventAttempts;
 import dev.fanout.internal.store.Layout.Attachment;
-import dev.fanout.postgres.internal.jdbc.NamedStatement;
+import dev.fanout.jdbc.internal.NamedStatement;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
 import java.time.Duration;
 import java.util.Map;

@@ -4,6 +4,8 @@ package dev.fanout.postgres.internal.jdbc;
 import dev.fanout.Status.Problem;
 import dev.fanout.internal.store.Causes;
 import dev.fanout.internal.store.RemedyTemplate;
+import dev.fanout.jdbc.internal.NamedStatement;
+import dev.fanout.jdbc.internal.Parameters;
 import java.sql.SQLException;
 import java.util.Optional;
 

@@ -6,6 +6,7 @@ import dev.fanout.Settings;
 import dev.fanout.internal.store.Declaration;
 import dev.fanout.internal.store.Layout;
 import dev.fanout.internal.store.Limits;
+import dev.fanout.jdbc.internal.NamedStatement;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;

@@ -3,8 +3,8 @@ package dev.fanout.postgres.internal.log;
 
 import dev.fanout.Event;
 import dev.fanout.internal.store.Tenants;
+import dev.fanout.jdbc.internal.NamedStatement;
 import dev.fanout.postgres.internal.jdbc.EventRowMapper;
-import dev.fanout.postgres.internal.jdbc.NamedStatement;
 import dev.fanout.postgres.internal.jdbc.SqlFailures;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
 import java.sql.ResultSet;

@@ -3,7 +3,7 @@ package dev.fanout.postgres.internal.log;
 
 import dev.fanout.FanoutException;
 import dev.fanout.internal.store.Platform;
-import dev.fanout.postgres.internal.jdbc.Parameters;
+import dev.fanout.jdbc.internal.Parameters;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
 import java.sql.PreparedStatement;
 import java.time.Duration;

@@ -2,8 +2,8 @@
 package dev.fanout.postgres.internal.notify;
 
 import dev.fanout.internal.store.Notifications;
+import dev.fanout.jdbc.internal.Parameters;
 import dev.fanout.postgres.internal.jdbc.ChannelNames;
-import dev.fanout.postgres.internal.jdbc.Parameters;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
 import java.sql.PreparedStatement;
 import java.time.Duration;

@@ -3,8 +3,8 @@ package dev.fanout.postgres.internal.rebuild;
 
 import dev.fanout.FanoutException;
 import dev.fanout.internal.store.TableCopies;
+import dev.fanout.jdbc.internal.NamedStatement;
 import dev.fanout.postgres.internal.cursor.CheckedTransaction;
-import dev.fanout.postgres.internal.jdbc.NamedStatement;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
 import dev.fanout.postgres.internal.rebuild.TableSet.Table;
 import java.sql.Connection;

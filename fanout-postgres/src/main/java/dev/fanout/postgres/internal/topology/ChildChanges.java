@@ -6,7 +6,7 @@ import dev.fanout.internal.store.Attachments.Stored;
 import dev.fanout.internal.store.Declaration;
 import dev.fanout.internal.store.DeclarationChanges;
 import dev.fanout.internal.store.Layout.Attachment;
-import dev.fanout.postgres.internal.jdbc.NamedStatement;
+import dev.fanout.jdbc.internal.NamedStatement;
 import dev.fanout.postgres.internal.jdbc.Statements;
 import java.sql.Connection;
 import java.sql.PreparedStatement;

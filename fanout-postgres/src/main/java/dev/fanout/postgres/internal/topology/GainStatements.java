@@ -3,7 +3,7 @@ package dev.fanout.postgres.internal.topology;
 
 import dev.fanout.internal.store.Declaration;
 import dev.fanout.internal.store.Gains;
-import dev.fanout.postgres.internal.jdbc.NamedStatement;
+import dev.fanout.jdbc.internal.NamedStatement;
 import dev.fanout.postgres.internal.jdbc.Statements;
 import java.sql.Connection;
 import java.sql.SQLException;

@@ -3,9 +3,9 @@ package dev.fanout.postgres.internal.topology;
 
 import dev.fanout.StartRefusedException;
 import dev.fanout.StoreUnavailableException;
+import dev.fanout.jdbc.internal.MultiResults;
 import dev.fanout.postgres.SqlFailedException;
 import dev.fanout.postgres.internal.jdbc.MissingPrivilegeErrors;
-import dev.fanout.postgres.internal.jdbc.MultiResults;
 import dev.fanout.postgres.internal.jdbc.ServerInfo;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
 import java.sql.Connection;

@@ -4,8 +4,8 @@ package dev.fanout.postgres.tests.statements;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.DynamicTest.dynamicTest;
 
+import dev.fanout.jdbc.internal.NamedSql;
 import dev.fanout.postgres.PostgresStore;
-import dev.fanout.postgres.internal.jdbc.NamedSql;
 import dev.fanout.postgres.internal.jdbc.SchemaName;
 import dev.fanout.postgres.internal.jdbc.Statements;
 import dev.fanout.postgres.tests.kit.Shop;

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.fanout.Fanout;
 import dev.fanout.internal.store.Timers.Selection.Scope;
+import dev.fanout.jdbc.internal.NamedStatement;
 import dev.fanout.postgres.PostgresStore;
-import dev.fanout.postgres.internal.jdbc.NamedStatement;
 import dev.fanout.postgres.internal.jdbc.SchemaName;
 import dev.fanout.postgres.internal.jdbc.Statements;
 import dev.fanout.testkit.FanoutTest;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.fanout.postgres.internal.jdbc;
+package dev.fanout.jdbc.internal;
 
 import java.io.InputStream;
 import java.sql.PreparedStatement;

@@ -1,10 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.fanout.postgres.internal.jdbc;
+package dev.fanout.jdbc.internal;
 
+import java.sql.Connection;
+import java.sql.SQLException;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 
 /**
  * SQL whose {@code :name} parameters have been replaced with the driver's {@code ?}.
@@ -34,5 +39,26 @@ public record NamedSql(String text, List<String> parameters) {
             return name != null ? "?" : Matcher.quoteReplacement(token.group());
         });
         return new NamedSql(text, List.copyOf(parameters));
+    }
+
+    /** Joins statements for one round trip. Parameter indexes continue across the statements. */
+    public static Chain chain(List<NamedSql> statements) {
+        List<Map<String, List<Integer>>> scopes = new ArrayList<>();
+        for (NamedSql statement : statements) {
+            Map<String, List<Integer>> scope = new HashMap<>();
+            for (String parameter : statement.parameters()) {
+                scopes.add(scope);
+                scope.computeIfAbsent(parameter, first -> new ArrayList<>()).add(scopes.size());
+            }
+        }
+        return new Chain(statements.stream().map(NamedSql::text).collect(Collectors.joining(";\n")), scopes);
+    }
+
+    /** Statements that are sent together. {@link Parameters} describes the scopes. */
+    public record Chain(String text, List<Map<String, List<Integer>>> scopes) {
+
+        public NamedStatement prepare(Connection connection) throws SQLException {
+            return new NamedStatement(connection.prepareStatement(text), scopes);
+        }
     }
 }

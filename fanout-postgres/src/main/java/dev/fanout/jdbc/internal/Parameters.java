@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.fanout.postgres.internal.jdbc;
+package dev.fanout.jdbc.internal;
 
 import java.sql.PreparedStatement;
 import java.sql.SQLException;
@@ -62,7 +62,7 @@ public sealed class Parameters permits NamedStatement {
         return add(escaped(cause));
     }
 
-    Parameters add(@Nullable UUID value) throws SQLException {
+    public Parameters add(@Nullable UUID value) throws SQLException {
         statement.setObject(next(), value, Types.OTHER);
         return this;
     }
