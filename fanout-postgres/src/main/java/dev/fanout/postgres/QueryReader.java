@@ -8,6 +8,7 @@ import dev.fanout.EntityRef;
 import dev.fanout.FanoutException;
 import dev.fanout.internal.bridge.SqlErrorRedactor;
 import dev.fanout.jdbc.internal.OutsideTransactionConnectionSource;
+import dev.fanout.jdbc.internal.Quoting;
 import dev.fanout.postgres.QueryShape.Column;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
@@ -221,9 +222,7 @@ final class QueryReader {
         List<String> arrays = new ArrayList<>();
         for (int i = 0; i < shape.key().size(); i++) {
             int column = i;
-            arrays.add(keys.stream()
-                    .map(key -> '"' + key.get(column).replace("\\", "\\\\").replace("\"", "\\\"") + '"')
-                    .collect(Collectors.joining(",", "{", "}")));
+            arrays.add(Quoting.array(keys.stream().map(key -> key.get(column)).toList()));
         }
         return arrays;
     }

@@ -6,6 +6,7 @@ import static dev.fanout.FanoutException.oneLine;
 import dev.fanout.FanoutException;
 import dev.fanout.internal.bridge.AuditedTable;
 import dev.fanout.jdbc.internal.QueryText;
+import dev.fanout.jdbc.internal.Quoting;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -13,12 +14,9 @@ import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
-import java.util.Locale;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Function;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -41,15 +39,11 @@ record QueryShape(
         @Nullable Column changedAt,
         QueryColumns all) {
 
-    /** Matches a string, a quoted name, a comment or a question mark. */
-    private static final Pattern TOKEN = Pattern.compile(
-            "(?s)\\b[eE]'(?:[^'\\\\]++|\\\\.|'')*+'|'[^']*+'|\"[^\"]*+\"|--[^\\n]*+|/\\*.*?\\*/|(\\$\\w*\\$).*?\\1|\\?");
-
     /** The type has no length, so a cast to it never truncates. */
     record Column(String name, String type) {
 
         String quoted() {
-            return '"' + name.replace("\"", "\"\"") + '"';
+            return Quoting.identifier(name);
         }
 
         String qualified() {
@@ -77,13 +71,8 @@ record QueryShape(
             from = Objects.requireNonNull(found.get(0).get(0));
             stored = "rp".contains(Objects.requireNonNull(found.get(0).get(1)));
         } else {
-            // The driver would take the question mark of a jsonb operator for a parameter. The line break ends a
-            // comment.
-            from = "("
-                    + TOKEN.matcher(QueryText.trim(query.sql))
-                            .replaceAll(
-                                    token -> token.group().equals("?") ? "??" : Matcher.quoteReplacement(token.group()))
-                    + "\n)";
+            // The line break ends a comment.
+            from = "(" + QueryText.withoutParameters(QueryText.trim(query.sql)) + "\n)";
         }
         List<String> names = names(from, tx);
         List<Column> key = new ArrayList<>();
@@ -186,10 +175,7 @@ record QueryShape(
     private record Resolver(AuditQuery query, String from, List<String> names, Connection tx) {
 
         Column get(String name, String remedy) throws SQLException {
-            String parsed = name.matches("\".+\"")
-                    ? name.substring(1, name.length() - 1).replace("\"\"", "\"")
-                    : name.toLowerCase(Locale.ROOT);
-            String found = Optional.of(names.contains(name) ? name : parsed)
+            String found = Optional.of(names.contains(name) ? name : Quoting.name(name))
                     .filter(names::contains)
                     .orElseThrow(() -> wrong(
                             query,

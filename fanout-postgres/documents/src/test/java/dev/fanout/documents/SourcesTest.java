@@ -76,8 +76,9 @@ class SourcesTest {
                 """);
         Documents definition = Documents.of("employee")
                 .sweepBudget(0)
-                .query("select e.id, jsonb_build_array(e.name, b.name, e.skills ? 'sql', '?') as document"
-                        + " from employee e left join employee b on b.id = e.boss -- why?")
+                .query(
+                        "select e.id, /* /* a */ it's */ jsonb_build_array(e.name, b.name, e.skills ? 'sql', '?') as document"
+                                + " from employee e left join employee b on b.id = e.boss -- why?")
                 .table("employee", "id")
                 .table("employee", "id", "select id from employee where boss = any(?)")
                 .installTriggers();

@@ -4,10 +4,10 @@ package dev.fanout.jdbc.internal;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
@@ -21,24 +21,31 @@ import java.util.stream.Collectors;
  */
 public record NamedSql(String text, List<String> parameters) {
 
-    /**
-     * Matches a string, a quoted name, a comment, a dollar quote, an escaped question mark or a parameter. The lookahead
-     * lists their first characters, so that the matcher does not try every alternative at every position.
-     */
-    private static final Pattern TOKEN = Pattern.compile(
-            "(?s)(?=[eE'\"/$?:-])(?:\\b[eE]'(?:[^'\\\\]++|\\\\.|'')*+'|'[^']*+'|\"[^\"]*+\"|--[^\\n]*+|/\\*.*?\\*/|(\\$\\w*\\$).*?\\1|\\?\\?"
-                    + "|(\\?)|(?<![\\w:\\])\"]):([a-z]\\w*))");
+    private static final Pattern PARAMETER = Pattern.compile("\\?\\??|:(?<![\\w:\\])\"]:)[a-z]\\w*");
 
     public static NamedSql parse(String sql) {
         List<String> parameters = new ArrayList<>();
-        String text = TOKEN.matcher(sql).replaceAll(token -> {
-            String name = token.group(3);
-            if (name != null || token.group(2) != null) {
-                parameters.add(name != null ? name : token.group());
+        String text = QueryText.replace(sql, PARAMETER, found -> {
+            if (found.equals("??")) {
+                return found;
             }
-            return name != null ? "?" : Matcher.quoteReplacement(token.group());
+            parameters.add(found.replace(":", ""));
+            return "?";
         });
         return new NamedSql(text, List.copyOf(parameters));
+    }
+
+    /**
+     * Puts SQL with positional parameters in the place of <code>${name}</code>, without searching it for names. Bind them
+     * with {@link Parameters#setEach}.
+     */
+    public NamedSql fill(String name, String sql, int count) {
+        String placeholder = "${" + name + "}";
+        List<String> all = new ArrayList<>(parameters);
+        int earlier =
+                parse(text.substring(0, text.indexOf(placeholder))).parameters().size();
+        all.addAll(earlier, Collections.nCopies(count, name));
+        return new NamedSql(text.replace(placeholder, sql), all);
     }
 
     /** Joins statements for one round trip. Parameter indexes continue across the statements. */

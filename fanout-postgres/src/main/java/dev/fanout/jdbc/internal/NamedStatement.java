@@ -20,6 +20,10 @@ public final class NamedStatement extends Parameters implements AutoCloseable {
         statement.setBinaryStream(indexes(name).get(0), bytes, length);
     }
 
+    public void setFetchSize(int rows) throws SQLException {
+        statement.setFetchSize(rows);
+    }
+
     public boolean execute() throws SQLException {
         return statement.execute();
     }

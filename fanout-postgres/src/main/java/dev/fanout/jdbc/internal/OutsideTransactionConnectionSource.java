@@ -3,16 +3,11 @@ package dev.fanout.jdbc.internal;
 
 import dev.fanout.FanoutException;
 import dev.fanout.internal.bridge.FanoutThread;
-import java.io.IOException;
-import java.io.InputStream;
-import java.io.UncheckedIOException;
-import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.SQLTransientConnectionException;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -36,7 +31,7 @@ public final class OutsideTransactionConnectionSource {
 
     private static final Logger LOG = LoggerFactory.getLogger(OutsideTransactionConnectionSource.class);
 
-    static final String HAS_WRITTEN = statement("jdbc/has-written");
+    static final String HAS_WRITTEN = SqlFiles.read(SqlFiles.class, "/dev/fanout/postgres/sql/jdbc/has-written.sql");
 
     private final DataSource pool;
 
@@ -149,15 +144,6 @@ public final class OutsideTransactionConnectionSource {
                     + " fanout a connection pool");
         }
         connection.commit();
-    }
-
-    private static String statement(String name) {
-        String path = "/dev/fanout/postgres/sql/" + name + ".sql";
-        try (InputStream file = OutsideTransactionConnectionSource.class.getResourceAsStream(path)) {
-            return new String(Objects.requireNonNull(file, path).readAllBytes(), StandardCharsets.UTF_8);
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
     }
 
     private static boolean hasWritten(Connection connection) throws SQLException {

@@ -5,6 +5,7 @@ import java.sql.PreparedStatement;
 import java.sql.SQLException;
 import java.sql.Types;
 import java.util.Collection;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
@@ -89,12 +90,29 @@ public sealed class Parameters permits NamedStatement {
         return this;
     }
 
-    /** Binds a value whose class determines its SQL type. */
+    /** Binds a value as {@link #bind} does. */
     public Parameters set(String name, @Nullable Object value) throws SQLException {
         for (int index : indexes(name)) {
-            statement.setObject(index, value);
+            bind(statement, index, value);
         }
         return this;
+    }
+
+    /** Binds another value to each occurrence of a name. */
+    public void setEach(String name, List<?> values) throws SQLException {
+        Iterator<?> value = values.iterator();
+        for (int index : indexes(name)) {
+            bind(statement, index, value.next());
+        }
+    }
+
+    /** Binds a value whose class determines its SQL type. A collection becomes an array whose type the server infers. */
+    public static void bind(PreparedStatement statement, int index, @Nullable Object value) throws SQLException {
+        if (value instanceof Collection<?> values) {
+            statement.setObject(index, Quoting.array(values), Types.OTHER);
+        } else {
+            statement.setObject(index, value);
+        }
     }
 
     /** Binds a value as one of the {@link Types}. */
@@ -132,6 +150,20 @@ public sealed class Parameters permits NamedStatement {
             causes[i] = escaped(causes[i]);
         }
         return set(name, causes);
+    }
+
+    /** Executes a query, and closes its statement. */
+    public <R> List<R> query(MultiResults.Reader<R> reader) throws SQLException {
+        try (statement) {
+            return MultiResults.of(statement).all(reader);
+        }
+    }
+
+    /** Executes the statement, and closes it. */
+    public void run() throws SQLException {
+        try (statement) {
+            statement.execute();
+        }
     }
 
     private @Nullable String escaped(@Nullable String cause) throws SQLException {

@@ -1,19 +1,62 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.jdbc.internal;
 
+import java.util.Arrays;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.UnaryOperator;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Prepares an application's query, which may be the content of a file, for use as a subquery. */
+/** The SQL lexer. Finds and rewrites the parts of a query that are outside its comments, strings and quoted names. */
 public final class QueryText {
 
-    /** Matches a string, a quoted name, a line comment, the start of a block comment, a word or another character. */
-    private static final Pattern TOKEN = Pattern.compile("(?s)[eE]'(?:[^'\\\\]++|\\\\.|'(?:\\s|--[^\\r\\n]*+)*+')*+'"
-            + "|'[^']*+'|\"[^\"]*+\"|(\\$[\\w\\P{ASCII}]*+\\$).*?\\1" + "|--[^\\r\\n]*+|/\\*|[\\w$\\P{ASCII}]++|\\S");
+    /**
+     * Matches a string, a quoted name, a line comment or the start of a block comment. The lookahead lists their first
+     * characters, so that the matcher does not try every alternative at every position.
+     */
+    private static final Pattern TOKEN = Pattern.compile("(?s)(?=[eE'\"/$-])(?:'[^']*+'|\"[^\"]*+\"|--[^\\r\\n]*+|/\\*"
+            + "|(?<![\\w$\\P{ASCII}])(?:[eE]'(?:[^'\\\\]++|\\\\.|'(?:\\s|--[^\\r\\n]*+)*+')*+'"
+            + "|(\\$[\\w\\P{ASCII}]*+\\$).*?\\1))");
 
-    private static final Pattern COMMENT_DELIMITER = Pattern.compile("/\\*|\\*/");
+    private static final Pattern NESTED_COMMENT = Pattern.compile("/\\*|\\*/");
+    private static final Pattern FLAT_COMMENT = Pattern.compile("\\*/");
+    private static final Pattern FINAL_SEMICOLONS = Pattern.compile(";[;\\s]*+\\z");
+    private static final Pattern QUESTION_MARKS = Pattern.compile("\\?\\??");
 
     private QueryText() {}
+
+    /** Overwrites comments with spaces, and strings, quoted names and an unclosed comment with double quotes. */
+    public static String mask(String sql) {
+        return mask(sql, NESTED_COMMENT);
+    }
+
+    private static String mask(String sql, Pattern commentDelimiter) {
+        char[] masked = sql.toCharArray();
+        Matcher token = TOKEN.matcher(sql);
+        Matcher delimiter = commentDelimiter.matcher(sql);
+        for (int end = 0; token.find(end); ) {
+            end = token.end();
+            int depth = token.group().equals("/*") ? 1 : 0;
+            while (depth > 0 && delimiter.find(end)) {
+                depth += delimiter.group().equals("/*") ? 1 : -1;
+                end = delimiter.end();
+            }
+            end = depth > 0 ? sql.length() : end;
+            boolean comment = depth == 0 && "-/".indexOf(sql.charAt(token.start())) >= 0;
+            Arrays.fill(masked, token.start(), end, comment ? ' ' : '"');
+        }
+        return new String(masked);
+    }
+
+    /** Replaces each match in the {@linkplain #mask masked} text, from left to right. */
+    public static String replace(String sql, Pattern pattern, UnaryOperator<String> replacement) {
+        StringBuilder result = new StringBuilder();
+        int end = 0;
+        for (Matcher match = pattern.matcher(mask(sql)); match.find(); end = match.end()) {
+            result.append(sql, end, match.start()).append(replacement.apply(match.group()));
+        }
+        return result.append(sql, end, sql.length()).toString();
+    }
 
     /**
      * Removes a byte order mark, and the final semicolon with the comments after it. All other comments and inner spaces
@@ -21,18 +64,29 @@ public final class QueryText {
      */
     public static String trim(String query) {
         String text = query.replaceFirst("^\\s*\\uFEFF", "").strip().replaceFirst(";$", "");
-        Matcher token = TOKEN.matcher(text);
-        int end = text.length();
-        int depth = 0; // block comments nest
-        while (token.find()) {
-            String found = token.group();
-            if (depth > 0 || found.equals("/*")) {
-                depth += found.equals("/*") ? 1 : -1;
-                token.usePattern(depth > 0 ? COMMENT_DELIMITER : TOKEN);
-            } else if (!found.startsWith("--")) {
-                end = found.equals(";") ? Math.min(end, token.start()) : text.length();
+        Matcher end = FINAL_SEMICOLONS.matcher(mask(text));
+        return end.find() ? text.substring(0, end.start()) : text;
+    }
+
+    /**
+     * Doubles the question marks of operators, which the driver would take for parameters. It MUST also double those that a
+     * comment has only because comments nest, because stored fingerprints of documents hash them that way.
+     */
+    public static String withoutParameters(String sql) {
+        String nested = mask(sql);
+        String flat = mask(sql, FLAT_COMMENT);
+        StringBuilder result = new StringBuilder(sql);
+        for (int i = sql.lastIndexOf('?'); i >= 0; i = sql.lastIndexOf('?', i - 1)) {
+            if ((nested.charAt(i) == ' ' ? flat : nested).charAt(i) == '?') {
+                result.insert(i, '?');
             }
         }
-        return depth > 0 ? text : text.substring(0, end);
+        return result.toString();
+    }
+
+    /** Replaces the driver's parameters with the server's: {@code $1}, {@code $2} and so on. */
+    public static String withNumberedParameters(String sql) {
+        AtomicInteger count = new AtomicInteger();
+        return replace(sql, QUESTION_MARKS, marks -> marks.equals("?") ? "$" + count.incrementAndGet() : marks);
     }
 }

@@ -3,6 +3,7 @@ package dev.fanout.jdbc.internal;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class QueryTextTest {
@@ -13,5 +14,50 @@ class QueryTextTest {
         assertThat(QueryText.trim(query + "; -- end")).isEqualTo(query);
         String last = "select E'a' -- comment\n'\\';--'";
         assertThat(QueryText.trim(last)).isEqualTo(last);
+    }
+
+    @Test
+    void every_rewrite_skips_the_same_comments_and_quotes() {
+        for (String skipped : List.of(
+                "/* /* a */ it's */",
+                "/* /* a */ \" $$ -- */",
+                "/*/ it's ? :a; */",
+                "-- it's ? :a;\n",
+                "-- it's\r",
+                "'it''s /* ? :a;'",
+                "'\\'",
+                "e'\\' ? :a;'",
+                "date'\\'",
+                "\"it's ? :a;\"",
+                "$$ it's ? :a; $$",
+                "$é$ it's $$ ? :a; $é$",
+                "a$b$")) {
+            String query = "select " + skipped + " j %s 'k' " + skipped + " 1";
+            assertThat(QueryText.withoutParameters(query.formatted("?"))).isEqualTo(query.formatted("??"));
+            assertThat(QueryText.withNumberedParameters(query.formatted("? ?? ?")))
+                    .isEqualTo(query.formatted("$1 ?? $2"));
+            assertThat(NamedSql.parse(query.formatted(":b")))
+                    .isEqualTo(new NamedSql(query.formatted("?"), List.of("b")));
+            assertThat(QueryText.trim(query + "; /* /* a */ it's */")).isEqualTo(query);
+        }
+    }
+
+    @Test
+    void a_nested_comment_holds_no_parameter() {
+        String comment = "/* /* a */ why? :b */ ";
+        assertThat(QueryText.withNumberedParameters(comment + "?")).isEqualTo(comment + "$1");
+        assertThat(NamedSql.parse(comment + ":c").parameters()).containsExactly("c");
+    }
+
+    @Test
+    void the_question_marks_of_a_nested_comment_stay_as_stored_fingerprints_have_them() {
+        assertThat(QueryText.withoutParameters("/* a? /* b? */ c? 'd?' */ j ?| k"))
+                .isEqualTo("/* a? /* b? */ c?? 'd?' */ j ??| k");
+    }
+
+    @Test
+    void an_unclosed_comment_is_left_for_the_server_to_refuse() {
+        String query = "select 1; /* /* a */";
+        assertThat(QueryText.trim(query)).isEqualTo(query);
     }
 }

@@ -1,11 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.testkit.internal;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
-import java.io.IOException;
-import java.io.InputStream;
-import java.io.UncheckedIOException;
+import dev.fanout.jdbc.internal.Quoting;
+import dev.fanout.jdbc.internal.SqlFiles;
 
 /** The testkit's statements, each in a {@code .sql} file beside the classes. */
 public final class Sql {
@@ -14,15 +11,7 @@ public final class Sql {
 
     /** Returns the text of the named statement. */
     public static String named(String name) {
-        String resource = "/dev/fanout/testkit/sql/" + name + ".sql";
-        try (InputStream bytes = Sql.class.getResourceAsStream(resource)) {
-            if (bytes == null) {
-                throw new IllegalArgumentException("No statement " + resource);
-            }
-            return new String(bytes.readAllBytes(), UTF_8);
-        } catch (IOException e) {
-            throw new UncheckedIOException("Could not read " + resource, e);
-        }
+        return SqlFiles.read(Sql.class, "/dev/fanout/testkit/sql/" + name + ".sql");
     }
 
     /** Returns the named statement with an identifier substituted, for positions that allow no bind parameter. */
@@ -32,7 +21,6 @@ public final class Sql {
 
     /** Puts a quoted identifier in the place of {@code {{placeholder}}}. */
     public static String fill(String sql, String placeholder, String identifier) {
-        String quoted = '"' + identifier.replace("\"", "\"\"") + '"';
-        return sql.replace("{{" + placeholder + "}}", quoted);
+        return sql.replace("{{" + placeholder + "}}", Quoting.identifier(identifier));
     }
 }

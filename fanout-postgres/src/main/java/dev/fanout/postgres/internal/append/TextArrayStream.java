@@ -39,6 +39,7 @@ final class TextArrayStream<V> extends InputStream {
 
     private byte[] encode(int row) {
         String text = column.apply(rows.get(row));
+        // The driver's PgArray.escapeArrayElement copies single characters, which is slower for a payload.
         String quoted = text == null ? "NULL" : '"' + text.replace("\\", "\\\\").replace("\"", "\\\"") + '"';
         return ((row == 0 ? "{" : "") + quoted + (row == rows.size() - 1 ? "}" : ",")).getBytes(UTF_8);
     }

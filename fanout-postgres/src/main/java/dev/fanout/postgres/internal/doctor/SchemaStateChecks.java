@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.postgres.internal.doctor;
 
+import dev.fanout.jdbc.internal.Quoting;
 import dev.fanout.postgres.Doctor.Severity;
 import dev.fanout.postgres.internal.jdbc.SchemaName;
 import dev.fanout.postgres.internal.schema.KnownMigrations;
@@ -98,8 +99,8 @@ final class SchemaStateChecks {
                     Severity.ERROR,
                     "Sequence " + name + " caches, skips or reuses numbers, so ids can be out of order.",
                     "Run as the schema's owner:",
-                    "alter sequence " + schema.quoted() + ".\"" + name.replace("\"", "\"\"")
-                            + "\" cache 1 increment 1 no cycle;");
+                    "alter sequence " + schema.quoted() + "." + Quoting.identifier(name)
+                            + " cache 1 increment 1 no cycle;");
         }
         List<Lagging> lagging = database.query(
                 "doctor/lagging-sequences",

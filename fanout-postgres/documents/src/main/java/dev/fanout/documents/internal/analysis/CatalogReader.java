@@ -10,6 +10,8 @@ import dev.fanout.documents.internal.sql.Column;
 import dev.fanout.documents.internal.sql.DriverModes;
 import dev.fanout.documents.internal.sql.Keys;
 import dev.fanout.documents.internal.sql.Sql;
+import dev.fanout.jdbc.internal.QueryText;
+import dev.fanout.jdbc.internal.Quoting;
 import java.sql.Connection;
 import java.sql.ParameterMetaData;
 import java.sql.PreparedStatement;
@@ -20,7 +22,6 @@ import java.sql.Types;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -113,14 +114,11 @@ public final class CatalogReader {
 
     /** Finds a column by its exact name, or else by its name in SQL syntax. */
     public static Optional<Column> find(List<Column> columns, String name) {
-        String parsed = name.matches("\".+\"")
-                ? name.substring(1, name.length() - 1).replace("\"\"", "\"")
-                : name.toLowerCase(Locale.ROOT);
         return columns.stream()
                 .filter(column -> column.name().equals(name))
                 .findFirst()
                 .or(() -> columns.stream()
-                        .filter(column -> column.name().equals(parsed))
+                        .filter(column -> column.name().equals(Quoting.name(name)))
                         .findFirst());
     }
 
@@ -135,7 +133,7 @@ public final class CatalogReader {
                     "statement",
                     Keys.name("fanout", UUID.randomUUID().toString()),
                     "from",
-                    Sql.withNumberedParameters(from));
+                    QueryText.withNumberedParameters(from));
             return Sql.queryAfterCommand(tx, sql.fill("describe-parameters", values), row -> row.getBoolean(1));
         }
         try (PreparedStatement statement = tx.prepareStatement(describe(from))) {
@@ -231,13 +229,13 @@ public final class CatalogReader {
 
     /** Returns what is wrong with a table's triggers. */
     public Optional<String> fault(TriggerScript triggers) throws SQLException {
-        return Optional.ofNullable(sql.call("read-trigger-fault")
+        return Optional.ofNullable(sql.call(tx, "read-trigger-fault")
                 .set("schema", triggers.schema())
                 .set("table", triggers.table())
                 .set("function", triggers.function())
                 .set("marker", InstalledTrigger.marker(sql, tx, triggers))
                 .set("trigger_count", triggers.count())
-                .query(tx, row -> row.getString(1))
+                .query(row -> row.getString(1))
                 .get(0));
     }
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.documents.internal.analysis;
 
-import dev.fanout.documents.internal.sql.NamedCall;
 import dev.fanout.documents.internal.sql.Sql;
+import dev.fanout.jdbc.internal.Parameters;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -33,13 +33,13 @@ public record CatalogScope(
     public record Snapshot(String state, String stamp) {}
 
     public Snapshot read(Sql sql, Connection tx) throws SQLException {
-        return bind(sql.call("read-catalog-state"))
-                .query(tx, row -> new Snapshot(row.getString(1), row.getString(2)))
+        return bind(sql.call(tx, "read-catalog-state"))
+                .query(row -> new Snapshot(row.getString(1), row.getString(2)))
                 .get(0);
     }
 
     /** Sets the parameters of {@code read-catalog-state.sql}. */
-    public NamedCall bind(NamedCall call) {
+    public Parameters bind(Parameters call) throws SQLException {
         List<String> relations = new ArrayList<>();
         List<String> names = new ArrayList<>();
         columns.forEach((relation, read) -> read.forEach(name -> {

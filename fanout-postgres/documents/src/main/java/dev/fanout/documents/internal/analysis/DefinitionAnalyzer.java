@@ -18,6 +18,7 @@ import dev.fanout.documents.internal.sql.Column;
 import dev.fanout.documents.internal.sql.Failures;
 import dev.fanout.documents.internal.sql.Sql;
 import dev.fanout.internal.problem.ProblemKind;
+import dev.fanout.jdbc.internal.QueryText;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -87,7 +88,7 @@ public final class DefinitionAnalyzer {
     /** Checks only the columns of the view or query, which is all that reading documents needs. */
     public DocumentQuery source() throws SQLException {
         if (definition.view == null) {
-            return source(Sql.subquery(Sql.withoutParameters(Objects.requireNonNull(definition.query))));
+            return source(Sql.subquery(QueryText.withoutParameters(Objects.requireNonNull(definition.query))));
         }
         subject = "view " + oneLine(definition.view);
         return source(relation("view", definition.view).qualified());

@@ -4,6 +4,7 @@ package dev.fanout.documents.internal.analysis;
 import dev.fanout.documents.internal.sql.Column;
 import dev.fanout.documents.internal.sql.Keys;
 import dev.fanout.documents.internal.sql.Sql;
+import dev.fanout.jdbc.internal.QueryText;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -37,7 +38,7 @@ public record DocumentQuery(
                         "from",
                         from,
                         "condition",
-                        Sql.withoutParameters(condition)));
+                        QueryText.withoutParameters(condition)));
     }
 
     /** Returns a query of one id that occurs twice among the first rows. */

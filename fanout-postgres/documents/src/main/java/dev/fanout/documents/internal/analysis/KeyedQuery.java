@@ -6,6 +6,7 @@ import dev.fanout.documents.internal.derive.QueryTree;
 import dev.fanout.documents.internal.sql.Column;
 import dev.fanout.documents.internal.sql.Failures;
 import dev.fanout.documents.internal.sql.Sql;
+import dev.fanout.jdbc.internal.QueryText;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Savepoint;
@@ -82,7 +83,7 @@ public record KeyedQuery(String from, @Nullable String view, String text) {
             }
             copy.insert(lists.get(arm).end(), ", (" + String.join(" and ", conditions) + ") as fanout_wanted");
         }
-        String from = CatalogReader.uncached(Sql.subquery(Sql.withoutParameters(copy.toString())));
+        String from = CatalogReader.uncached(Sql.subquery(QueryText.withoutParameters(copy.toString())));
         return computed && runs(from, id.size(), catalog, tx)
                 ? new KeyedQuery(from, temporary ? null : view.qualified(), text)
                 : null;
@@ -110,19 +111,12 @@ public record KeyedQuery(String from, @Nullable String view, String text) {
 
     /** Overwrites all that is in quotes, parentheses or brackets with underscores. */
     private static String outermost(String text) {
-        char[] masked = text.toCharArray();
-        char quote = 0;
+        char[] masked = QueryText.mask(text).replace('"', '_').toCharArray();
         for (int i = 0, depth = 0; i < masked.length; i++) {
             char c = masked[i];
-            boolean inside = quote != 0 || depth > 0;
-            if (quote != 0) {
-                quote = c == quote ? 0 : quote;
-            } else if (c == '\'' || c == '"') {
-                quote = c;
-            } else {
-                depth += c == '(' || c == '[' ? 1 : c == ')' || c == ']' ? -1 : 0;
-            }
-            masked[i] = inside || quote != 0 || depth > 0 ? '_' : c;
+            boolean inside = depth > 0;
+            depth += c == '(' || c == '[' ? 1 : c == ')' || c == ']' ? -1 : 0;
+            masked[i] = inside || depth > 0 ? '_' : c;
         }
         return new String(masked);
     }

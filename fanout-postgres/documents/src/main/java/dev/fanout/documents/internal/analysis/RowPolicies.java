@@ -3,12 +3,13 @@ package dev.fanout.documents.internal.analysis;
 
 import dev.fanout.documents.internal.sql.Failures;
 import dev.fanout.documents.internal.sql.Sql;
+import dev.fanout.jdbc.internal.QueryText;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Savepoint;
 import java.util.Collection;
 import java.util.List;
-import java.util.regex.Matcher;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
@@ -30,7 +31,7 @@ public final class RowPolicies {
     /** Covers every row: before a deletion, and once rows were hidden. Scans the table unless its policies pass any row. */
     public static final int ALL = Integer.MAX_VALUE;
 
-    private static final Pattern TOKEN = Pattern.compile("(?s)'[^']*+'|\"[^\"]*+\"| OR |.");
+    private static final Pattern TOKEN = Pattern.compile("[()]| OR ");
 
     /**
      * A table that a role reads through a policy other than {@code USING (true)}.
@@ -104,13 +105,11 @@ public final class RowPolicies {
 
     /** Turns {@code (a OR b)} into {@code (a) is not true and (b) is not true}. */
     private static String negateAlternatives(String condition) {
-        StringBuilder negated = new StringBuilder();
-        int depth = 0;
-        for (Matcher tokens = TOKEN.matcher(condition); tokens.find(); ) {
-            String token = tokens.group();
-            depth += token.equals("(") ? 1 : token.equals(")") ? -1 : 0;
-            negated.append(depth == 1 && token.equals(" OR ") ? ") is not true and (" : token);
-        }
+        AtomicInteger depth = new AtomicInteger();
+        String negated = QueryText.replace(condition, TOKEN, token -> {
+            depth.addAndGet(token.equals("(") ? 1 : token.equals(")") ? -1 : 0);
+            return depth.get() == 1 && token.equals(" OR ") ? ") is not true and (" : token;
+        });
         return negated + " is not true";
     }
 

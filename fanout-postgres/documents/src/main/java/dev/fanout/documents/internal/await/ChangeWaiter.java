@@ -259,16 +259,13 @@ public final class ChangeWaiter {
 
     private Unfinished unfinished(boolean backfill, String heartbeats) {
         return context.call(tx -> context.sql()
-                        .call("read-unfinished")
+                        .call(tx, "read-unfinished")
                         .set("heartbeats", heartbeats)
                         .set("definition", context.name())
                         .set("with_backfill", backfill)
                         .set("settled_seconds", RefreshQueue.SETTLED.toSeconds())
                         .set("declaration", context.declaration())
-                        .query(
-                                tx,
-                                row -> new Unfinished(
-                                        row.getLong(1), row.getLong(2), row.getLong(3), row.getString(4))))
+                        .query(row -> new Unfinished(row.getLong(1), row.getLong(2), row.getLong(3), row.getString(4))))
                 .get(0);
     }
 

@@ -33,9 +33,9 @@ record AttachedChild(
     static List<AttachedChild> read(OpenDefinition context) {
         return context
                 .call(tx -> context.sql()
-                        .call("read-children")
+                        .call(tx, "read-children")
                         .set("definition", context.name())
-                        .query(tx, AttachedChild::map))
+                        .query(AttachedChild::map))
                 .stream()
                 .filter(child -> !context.definition().partialChildren.contains(child.name()))
                 .toList();

@@ -2,6 +2,7 @@
 package dev.fanout.documents.internal.derive;
 
 import dev.fanout.documents.internal.sql.Sql;
+import dev.fanout.jdbc.internal.MultiResults;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.sql.Connection;
@@ -92,7 +93,7 @@ final class Catalog {
     }
 
     private Map<Integer, Table.Attribute> columns(long table) {
-        Sql.Row<Table.Attribute> mapper = row -> new Table.Attribute(
+        MultiResults.Reader<Table.Attribute> mapper = row -> new Table.Attribute(
                 row.getInt(1),
                 row.getString(2),
                 row.getString(3),
@@ -167,11 +168,11 @@ final class Catalog {
                         read("derive/quote-text", text, row -> row.getString(1)).get(0));
     }
 
-    private <R> R cached(Map<Long, R> cache, long oid, String statement, Sql.Row<R> mapper) {
+    private <R> R cached(Map<Long, R> cache, long oid, String statement, MultiResults.Reader<R> mapper) {
         return cache.computeIfAbsent(oid, unused -> read(statement, oid, mapper).get(0));
     }
 
-    private <R> List<R> read(String statement, Object parameter, Sql.Row<R> mapper) {
+    private <R> List<R> read(String statement, Object parameter, MultiResults.Reader<R> mapper) {
         try {
             return Sql.query(tx, sql.get(statement), mapper, parameter);
         } catch (SQLException e) {

@@ -6,6 +6,7 @@ import dev.fanout.documents.internal.definition.Definition;
 import dev.fanout.documents.internal.runtime.OpenDefinition;
 import dev.fanout.documents.internal.sql.Keys;
 import dev.fanout.documents.internal.sql.Sql;
+import dev.fanout.jdbc.internal.MultiResults;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -55,7 +56,7 @@ public final class DocumentComparer {
         LoadStatements.Bound list = statements.list(after, range);
         List<Object> arguments = new ArrayList<>(list.arguments());
         arguments.addAll(List.of(definition.name, limit));
-        Sql.Row<Missing> mapper = row -> {
+        MultiResults.Reader<Missing> mapper = row -> {
             List<String> ids = Sql.strings(row, "missing");
             String last = row.getInt(1) == range ? row.getString(2) : null;
             return new Missing(ids, ids.size() == limit ? ids.get(limit - 1) : last);

@@ -6,11 +6,12 @@ import dev.fanout.documents.internal.analysis.AnalyzedDefinition;
 import dev.fanout.documents.internal.load.DocumentReader.Loaded;
 import dev.fanout.documents.internal.runtime.OpenDefinition;
 import dev.fanout.documents.internal.sql.Keys;
-import dev.fanout.documents.internal.sql.NamedCall;
 import dev.fanout.documents.internal.sql.Sql;
 import dev.fanout.internal.bridge.DirectAppends;
+import dev.fanout.jdbc.internal.MultiResults;
+import dev.fanout.jdbc.internal.NamedSql;
+import dev.fanout.jdbc.internal.NamedStatement;
 import java.sql.Connection;
-import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -119,37 +120,48 @@ public final class DocumentPublisher {
     private void publishQuery(List<String> ids) throws SQLException {
         LoadStatements.Bound load = statements.load(ids);
         int limit = engine.settings().payloadBytes();
-        NamedCall call = call("publish-documents", ids)
-                .fill("load", load.text(), load.arguments())
-                .set("direct_bytes", DocumentAppender.directBytes(context))
-                .set("byte_limit", limit);
-        execute(call, Math.max(2, FETCH_BYTES / limit), row -> {
-            if (row.getInt("size") > limit) {
-                throw new FanoutException("the document has " + row.getInt("size") + " bytes, over the limit of "
-                        + limit + " (Settings.payloadBytes); select less");
-            }
-            return row.getString("document");
-        });
+        NamedSql publish = sql.named("publish-documents")
+                .fill("load", load.text(), load.arguments().size());
+        try (NamedStatement call = prepare(publish)) {
+            call.set("direct_bytes", DocumentAppender.directBytes(context))
+                    .set("byte_limit", limit)
+                    .setEach("load", load.arguments());
+            execute(call, ids, Math.max(2, FETCH_BYTES / limit), row -> {
+                if (row.getInt("size") > limit) {
+                    throw new FanoutException("the document has " + row.getInt("size") + " bytes, over the limit of "
+                            + limit + " (Settings.payloadBytes); select less");
+                }
+                return row.getString("document");
+            });
+        }
     }
 
     private void publishLoaded(List<String> ids, Map<String, Loaded> documents) throws SQLException {
         List<String> digests = documents.values().stream()
                 .map(loaded -> Keys.hash(json(loaded), 16))
                 .toList();
-        NamedCall call = call("publish-digests", ids)
-                .set("loaded_ids", documents.keySet())
-                .set("tenants", documents.values().stream().map(Loaded::tenant).toList())
-                .set("digests", digests);
-        execute(call, 0, row -> json(documents.get(row.getString("id"))));
+        try (NamedStatement call = prepare(sql.named("publish-digests"))) {
+            call.set("loaded_ids", documents.keySet())
+                    .set(
+                            "tenants",
+                            documents.values().stream().map(Loaded::tenant).toList())
+                    .set("digests", digests);
+            execute(call, ids, 0, row -> json(documents.get(row.getString("id"))));
+        }
     }
 
     private static String json(@Nullable Loaded loaded) {
         return Objects.requireNonNull(Objects.requireNonNull(loaded).json());
     }
 
-    private NamedCall call(String name, List<String> ids) {
-        return sql.call(name)
-                .set("definition", context.name())
+    private NamedStatement prepare(NamedSql publish) throws SQLException {
+        return NamedSql.chain(List.of(publish, sql.named("end-load"))).prepare(tx);
+    }
+
+    /** Runs a statement that calls {@code document_publish}, and appends the events that it leaves to the engine. */
+    private void execute(NamedStatement call, List<String> ids, int fetchSize, MultiResults.Reader<String> json)
+            throws SQLException {
+        call.set("definition", context.name())
                 .set("ids", ids)
                 .set("may_delete", mayDelete)
                 .set("force", force)
@@ -158,18 +170,11 @@ public final class DocumentPublisher {
                         engine.streams(tx, context.name(), context.name() + ".saved")
                                 .orElse(null))
                 .set("wake_mode", engine.settings().wakeMode().name());
-    }
-
-    /** Runs a statement that calls {@code document_publish}, and appends the events that it leaves to the engine. */
-    private void execute(NamedCall call, int fetchSize, Sql.Row<String> json) throws SQLException {
+        call.setFetchSize(fetchSize);
         DocumentAppender appender = new DocumentAppender(context, tx);
         List<String> written = new ArrayList<>();
         List<String> kept = new ArrayList<>();
-        try (PreparedStatement statement = tx.prepareStatement(call.text() + ";" + sql.get("end-load"))) {
-            Sql.bind(statement, call.arguments());
-            statement.setFetchSize(fetchSize);
-            statement.execute();
-            ResultSet row = statement.getResultSet();
+        try (ResultSet row = call.results().rows()) {
             while (row.next()) {
                 history.publishedBytes().addAndGet(row.getInt("size"));
                 String action = row.getString("action");
@@ -179,7 +184,7 @@ public final class DocumentPublisher {
                     continue;
                 }
                 if (action.equals("save")) {
-                    appender.save(row.getString("tenant"), id, row.getString("digest"), json.read(row));
+                    appender.save(row.getString("tenant"), id, row.getString("digest"), json.of(row));
                 } else {
                     appender.delete(row.getString("tenant"), id);
                 }

@@ -144,12 +144,10 @@ public final class ScanCheck {
     }
 
     private List<Part> readParts() throws SQLException {
-        return sql.call("read-sizes")
+        return sql.call(tx, "read-sizes")
                 .set("relations", plan.scope().columns().keySet())
-                .query(
-                        tx,
-                        row -> new Part(
-                                row.getLong(1), row.getString(2), row.getString(3), row.getLong(4), row.getLong(5)));
+                .query(row ->
+                        new Part(row.getLong(1), row.getString(2), row.getString(3), row.getLong(4), row.getLong(5)));
     }
 
     private List<String> missingIndexes(Set<Long> tables, String loadPlan) throws SQLException {

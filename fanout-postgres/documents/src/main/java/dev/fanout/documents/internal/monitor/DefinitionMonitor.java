@@ -13,9 +13,10 @@ import dev.fanout.documents.internal.runtime.OpenDefinition;
 import dev.fanout.documents.internal.runtime.RefreshQueue;
 import dev.fanout.documents.internal.runtime.TriggerWidening;
 import dev.fanout.documents.internal.sql.Failures;
-import dev.fanout.documents.internal.sql.NamedCall;
 import dev.fanout.documents.internal.sql.Sql;
 import dev.fanout.internal.problem.ProblemKind;
+import dev.fanout.jdbc.internal.Parameters;
+import dev.fanout.jdbc.internal.Quoting;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Savepoint;
@@ -186,7 +187,7 @@ public final class DefinitionMonitor {
         storeSources(tx, plan.triggers());
         storeWatches(tx, plan);
         List<Status.Problem> warnings = new ArrayList<>(plan.warnings());
-        warnings.addAll(readProblems(tx, sql.call("trigger/find-leftovers").set("declaration", context.declaration())));
+        warnings.addAll(readProblems(sql.call(tx, "trigger/find-leftovers").set("declaration", context.declaration())));
         storeWarnings(tx, warnings);
         boolean migrated = Sql.query(
                         tx,
@@ -197,11 +198,11 @@ public final class DefinitionMonitor {
                         context.declaration(),
                         plan.snapshot().state())
                 .get(0);
-        sql.call("check-coverage")
+        sql.call(tx, "check-coverage")
                 .set("migrated", migrated)
                 .set("definition", context.name())
                 .set("children", context.definition().resolvingChildren())
-                .run(tx);
+                .run();
         schedule(tx);
         List<Status.Problem> found = readProblems(tx);
         clearInheritedProblems(tx, found);
@@ -228,19 +229,17 @@ public final class DefinitionMonitor {
     }
 
     private List<Status.Problem> readProblems(Connection tx) throws SQLException {
-        return readProblems(tx, sql.call("read-problems"));
+        return readProblems(sql.call(tx, "read-problems"));
     }
 
-    private List<Status.Problem> readProblems(Connection tx, NamedCall call) throws SQLException {
+    private List<Status.Problem> readProblems(Parameters call) throws SQLException {
         return call.set("definition", context.name())
-                .query(
-                        tx,
-                        row -> new Status.Problem(
-                                row.getString(1),
-                                context.name(),
-                                Status.Severity.valueOf(row.getString(2)),
-                                row.getString(3),
-                                row.getString(4)));
+                .query(row -> new Status.Problem(
+                        row.getString(1),
+                        context.name(),
+                        Status.Severity.valueOf(row.getString(2)),
+                        row.getString(3),
+                        row.getString(4)));
     }
 
     private void clearInheritedProblems(Connection tx, List<Status.Problem> found) throws SQLException {
@@ -261,46 +260,46 @@ public final class DefinitionMonitor {
         for (TriggerScript triggers : all) {
             markers.add(InstalledTrigger.marker(sql, tx, triggers));
         }
-        sql.call("store-sources")
+        sql.call(tx, "store-sources")
                 .set("definition", context.name())
                 .set("schemas", each(all, TriggerScript::schema))
                 .set("tables", each(all, TriggerScript::table))
                 .set("functions", each(all, TriggerScript::function))
                 .set("markers", markers)
                 .set("trigger_counts", each(all, TriggerScript::count))
-                .run(tx);
+                .run();
         Sql.run(tx, sql.get("trigger/check-access"), context.name());
     }
 
     private void storeWatches(Connection tx, AnalyzedDefinition plan) throws SQLException {
         List<Watch> all = plan.watches();
-        sql.call("store-watches")
+        sql.call(tx, "store-watches")
                 .set("definition", context.name())
                 .set("fingerprint", plan.fingerprint())
                 .set("schemas", each(all, watch -> watch.table().schema()))
                 .set("tables", each(all, watch -> watch.table().name()))
-                .set("keys", each(all, watch -> Sql.array(watch.keyNames())))
-                .set("columns", each(all, watch -> Sql.array(plan.columns(watch))))
+                .set("keys", each(all, watch -> Quoting.array(watch.keyNames())))
+                .set("columns", each(all, watch -> Quoting.array(plan.columns(watch))))
                 .set("lookups", each(all, watch -> Objects.toString(watch.lookup(), "")))
                 .set("derived", each(all, Watch::derived))
-                .set("missing_indexes", each(all, watch -> Sql.array(watch.indexes())))
-                .run(tx);
+                .set("missing_indexes", each(all, watch -> Quoting.array(watch.indexes())))
+                .run();
     }
 
     private void storeWarnings(Connection tx, List<Status.Problem> found) throws SQLException {
         List<Status.Problem> all = new ArrayList<>(found);
         if (context.definition().sweepBudget > 0) {
-            all.addAll(readProblems(tx, sql.call("sweep/read-warnings")));
+            all.addAll(readProblems(sql.call(tx, "sweep/read-warnings")));
         }
         all.addAll(children.warnings());
         scans.warning().ifPresent(all::add);
-        sql.call("store-warnings")
+        sql.call(tx, "store-warnings")
                 .set("definition", context.name())
                 .set("kinds", each(all, Status.Problem::kind))
                 .set("severities", each(all, Status.Problem::severity))
                 .set("causes", each(all, Status.Problem::cause))
                 .set("remedies", each(all, Status.Problem::remedy))
-                .run(tx);
+                .run();
     }
 
     private static <T> List<Object> each(List<T> all, Function<T, Object> value) {

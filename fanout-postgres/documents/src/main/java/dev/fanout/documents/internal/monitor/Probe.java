@@ -19,12 +19,12 @@ record Probe(String stamp, long hash, boolean due, String sizes) {
 
     static Probe read(OpenDefinition context, AnalyzedDefinition plan, Connection tx) throws SQLException {
         return plan.scope()
-                .bind(context.sql().call("probe-definition"))
+                .bind(context.sql().call(tx, "probe-definition"))
                 .set("definition", context.name())
                 .set("children", context.definition().resolvingChildren())
                 .set("declaration", context.declaration())
                 .set("large_rows", ScanCheck.LARGE)
-                .query(tx, row -> new Probe(row.getString(1), row.getLong(2), row.getBoolean(3), row.getString(4)))
+                .query(row -> new Probe(row.getString(1), row.getLong(2), row.getBoolean(3), row.getString(4)))
                 .get(0);
     }
 }

@@ -241,13 +241,13 @@ public final class Refresher extends DocumentProjection {
         int done = page.ids().size() - unfinished.size();
         Sql.run(tx, sql.get("advance-job"), page.deleting() ? 0 : done, job.no());
         if (!unfinished.isEmpty()) {
-            sql.call("return-page")
+            sql.call(tx, "return-page")
                     .set("job", job.no())
                     .set("deleting", page.deleting())
                     .set("page", page.no())
                     .set("ids", unfinished)
                     .set("none_finished", done == 0)
-                    .run(tx);
+                    .run();
         }
         return done;
     }

@@ -72,7 +72,7 @@ public final class RefreshQueue {
             boolean confirmed)
             throws SQLException {
         context.sql()
-                .call("insert-job")
+                .call(tx, "insert-job")
                 .set("definition", context.name())
                 .set("reason", reason)
                 .set("keys", keys)
@@ -80,7 +80,7 @@ public final class RefreshQueue {
                 .set("condition", condition)
                 .set("force", force)
                 .set("confirmed", confirmed)
-                .run(tx);
+                .run();
         wake();
     }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.documents.internal.sql;
 
+import dev.fanout.jdbc.internal.MultiResults;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
@@ -35,7 +36,7 @@ public final class DriverModes {
     }
 
     /** Runs SET TRANSACTION and the query after it. The former would fail after the savepoint of {@code autosave}. */
-    public static <R> List<R> begin(Connection tx, String sql, Sql.Row<R> mapper, Object... parameters)
+    public static <R> List<R> begin(Connection tx, String sql, MultiResults.Reader<R> mapper, Object... parameters)
             throws SQLException {
         if (!tx.isWrapperFor(PgConnection.class)) {
             return Sql.queryAfterCommand(tx, sql, mapper, parameters);

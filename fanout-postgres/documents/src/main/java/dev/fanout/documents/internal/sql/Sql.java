@@ -1,24 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.documents.internal.sql;
 
+import dev.fanout.jdbc.internal.MultiResults;
+import dev.fanout.jdbc.internal.NamedSql;
+import dev.fanout.jdbc.internal.Parameters;
 import dev.fanout.jdbc.internal.QueryText;
-import java.io.IOException;
-import java.io.InputStream;
-import java.io.UncheckedIOException;
-import java.nio.charset.StandardCharsets;
+import dev.fanout.jdbc.internal.Quoting;
+import dev.fanout.jdbc.internal.SqlFiles;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
-import java.sql.Types;
-import java.util.ArrayList;
-import java.util.Collection;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -26,27 +22,12 @@ import org.jspecify.annotations.Nullable;
 /** Loads this module's statements and runs SQL. A collection is bound as an array whose type the server infers. */
 public final class Sql {
 
-    /** Matches a string, a quoted name, a comment or up to two question marks. */
-    private static final Pattern TOKEN = Pattern.compile(
-            "(?s)\\b[eE]'(?:[^'\\\\]++|\\\\.|'')*+'|'[^']*+'|\"[^\"]*+\"|--[^\\n]*+|/\\*.*?\\*/|(\\$\\w*\\$).*?\\1|\\?\\??");
-
     private static final Pattern PLACEHOLDER = Pattern.compile("\\$\\{(\\w+)}");
 
     private static final Pattern INCLUDE = Pattern.compile("\\$\\{include:([a-z/-]+)}");
 
-    /** Also matches a placeholder, and a {@code :name} that is no part of a cast or a slice. */
-    private static final Pattern TOKEN_OR_NAME = Pattern.compile(TOKEN + "|\\$\\{\\w+}|(?<![\\w:\\])\"]):[a-z]\\w*");
-
-    private record Loaded(String text, List<String> parameters) {}
-
     private final String schema;
-    private final Map<String, Loaded> statements = new ConcurrentHashMap<>();
-
-    /** Maps the current row. */
-    @FunctionalInterface
-    public interface Row<R> {
-        R read(ResultSet row) throws SQLException;
-    }
+    private final Map<String, NamedSql> statements = new ConcurrentHashMap<>();
 
     public Sql(String schema) {
         this.schema = quote(schema);
@@ -58,13 +39,16 @@ public final class Sql {
     }
 
     public String get(String name) {
-        return statements.computeIfAbsent(name, this::load).text();
+        return named(name).text();
     }
 
-    /** Starts a call of a statement that has named parameters. */
-    public NamedCall call(String name) {
-        return new NamedCall(
-                this, name, statements.computeIfAbsent(name, this::load).parameters());
+    public NamedSql named(String name) {
+        return statements.computeIfAbsent(name, this::load);
+    }
+
+    /** Prepares a statement whose parameters are bound by name. End the call with {@code query} or {@code run}. */
+    public Parameters call(Connection tx, String name) throws SQLException {
+        return NamedSql.chain(List.of(named(name))).prepare(tx);
     }
 
     /** Fills a template's placeholders in one pass, so a value that looks like a placeholder stays text. */
@@ -79,58 +63,34 @@ public final class Sql {
     }
 
     /** Resolves the names before any placeholder is filled, so the application's SQL is never searched for them. */
-    private Loaded load(String name) {
-        List<String> parameters = new ArrayList<>();
-        String whole =
-                INCLUDE.matcher(file(name)).replaceAll(include -> Matcher.quoteReplacement(file(include.group(1))));
-        String text = TOKEN_OR_NAME.matcher(whole).replaceAll(token -> {
-            boolean named = token.group().startsWith(":");
-            if (named || token.group().startsWith("${")) {
-                parameters.add(token.group());
-            }
-            return named ? "?" : Matcher.quoteReplacement(token.group());
-        });
-        return new Loaded(text, parameters);
+    private NamedSql load(String name) {
+        return NamedSql.parse(
+                INCLUDE.matcher(file(name)).replaceAll(include -> Matcher.quoteReplacement(file(include.group(1)))));
     }
 
+    /** MUST keep blank lines and indented comments, because the markers of installed triggers hash the templates. */
     private String file(String name) {
-        try (InputStream in = Objects.requireNonNull(
-                Sql.class.getResourceAsStream("/dev/fanout/documents/sql/" + name + ".sql"), name)) {
-            return new String(in.readAllBytes(), StandardCharsets.UTF_8)
-                    .replaceAll("(?m)^--.*\\R", "")
-                    .replace("${schema}", schema);
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
+        return SqlFiles.read(Sql.class, "/dev/fanout/documents/sql/" + name + ".sql")
+                .replaceAll("(?m)^--.*\\R", "")
+                .replace("${schema}", schema);
     }
 
-    public static <R> List<R> query(Connection tx, String sql, Row<R> mapper, @Nullable Object... parameters)
+    public static <R> List<R> query(
+            Connection tx, String sql, MultiResults.Reader<R> mapper, @Nullable Object... parameters)
             throws SQLException {
         try (PreparedStatement statement = tx.prepareStatement(sql)) {
             bind(statement, parameters);
-            return read(statement.executeQuery(), mapper);
+            return MultiResults.of(statement).all(mapper);
         }
     }
 
     /** Runs several statements together, and returns the rows of the second. */
-    public static <R> List<R> queryAfterCommand(Connection tx, String sql, Row<R> mapper, Object... parameters)
-            throws SQLException {
+    public static <R> List<R> queryAfterCommand(
+            Connection tx, String sql, MultiResults.Reader<R> mapper, Object... parameters) throws SQLException {
         try (PreparedStatement statement = tx.prepareStatement(sql)) {
             bind(statement, parameters);
             statement.setFetchSize(0);
-            statement.execute();
-            statement.getMoreResults();
-            return read(statement.getResultSet(), mapper);
-        }
-    }
-
-    private static <R> List<R> read(ResultSet rows, Row<R> mapper) throws SQLException {
-        try (rows) {
-            List<R> result = new ArrayList<>();
-            while (rows.next()) {
-                result.add(mapper.read(rows));
-            }
-            return result;
+            return MultiResults.of(statement).skip(1).all(mapper);
         }
     }
 
@@ -154,23 +114,8 @@ public final class Sql {
 
     public static void bind(PreparedStatement statement, @Nullable Object... parameters) throws SQLException {
         for (int i = 0; i < parameters.length; i++) {
-            if (parameters[i] instanceof Collection<?> values) {
-                statement.setObject(i + 1, array(values), Types.OTHER);
-            } else {
-                statement.setObject(i + 1, parameters[i]);
-            }
+            Parameters.bind(statement, i + 1, parameters[i]);
         }
-    }
-
-    /** Returns the text of an array. */
-    public static String array(Collection<?> values) {
-        StringBuilder literal = new StringBuilder("{");
-        for (Object value : values) {
-            literal.append(literal.length() == 1 ? "\"" : ",\"")
-                    .append(value.toString().replace("\\", "\\\\").replace("\"", "\\\""))
-                    .append('"');
-        }
-        return literal.append('}').toString();
     }
 
     public static List<String> strings(ResultSet row, String column) throws SQLException {
@@ -178,27 +123,11 @@ public final class Sql {
     }
 
     public static String quote(String name) {
-        return '"' + name.replace("\"", "\"\"") + '"';
+        return Quoting.identifier(name);
     }
 
     /** Returns a query in parentheses, without a final semicolon. The line break ends a final comment. */
     public static String subquery(String query) {
         return "(" + QueryText.trim(query) + "\n)";
-    }
-
-    /** Replaces the driver's parameters with the server's: {@code $1}, {@code $2} and so on. */
-    public static String withNumberedParameters(String sql) {
-        AtomicInteger count = new AtomicInteger();
-        return TOKEN.matcher(sql)
-                .replaceAll(token -> Matcher.quoteReplacement(
-                        token.group().equals("?") ? "$" + count.incrementAndGet() : token.group()));
-    }
-
-    /** Doubles the question marks of operators, which the driver would take for parameters. */
-    public static String withoutParameters(String sql) {
-        return TOKEN.matcher(sql)
-                .replaceAll(token -> token.group().startsWith("?")
-                        ? token.group().repeat(2)
-                        : Matcher.quoteReplacement(token.group()));
     }
 }

@@ -118,10 +118,10 @@ final class DriftRepair {
     private boolean hasKnownGap() throws SQLException {
         Sql sql = tx.context().sql();
         List<String> children = tx.definition().resolvingChildren();
-        return sql.call("sweep/has-known-gap")
+        return sql.call(tx.connection(), "sweep/has-known-gap")
                 .set("definition", tx.name())
                 .set("children", children)
-                .query(tx.connection(), row -> row.getBoolean(1))
+                .query(row -> row.getBoolean(1))
                 .get(0);
     }
 

@@ -9,6 +9,7 @@ import dev.fanout.documents.internal.load.DocumentPublisher;
 import dev.fanout.documents.internal.load.LoadHistory;
 import dev.fanout.documents.internal.runtime.OpenDefinition;
 import dev.fanout.documents.internal.sql.Sql;
+import dev.fanout.jdbc.internal.MultiResults;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Collection;
@@ -88,7 +89,8 @@ record SweepTransaction(
         return new DocumentPublisher(context, plan, connection, history, false, mayDelete).publish(ids);
     }
 
-    <R> List<R> query(String statement, Sql.Row<R> mapper, @Nullable Object... arguments) throws SQLException {
+    <R> List<R> query(String statement, MultiResults.Reader<R> mapper, @Nullable Object... arguments)
+            throws SQLException {
         return Sql.query(connection, context.sql().get("sweep/" + statement), mapper, arguments);
     }
 

@@ -107,8 +107,8 @@ class AuditQueryTest {
         database.execute("""
                 create table item (id int, data jsonb, at timestamptz);
                 insert into item values (1, '{"a": 1}', now()), (2, '{"a": 1}', now() - interval '1 day'), (3, '{}', now())""");
-        AuditSource source = query(
-                        "select id, at, case when id < 9 then data end as document from item where data ? 'a';")
+        AuditSource source = query("select id, at, case when id < 9 then data end as document from item"
+                        + " /* /* a */ it's */ where data ? 'a';")
                 .changedAtColumn("at")
                 .source();
 

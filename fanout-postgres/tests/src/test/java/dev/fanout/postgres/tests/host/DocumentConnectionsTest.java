@@ -89,7 +89,10 @@ class DocumentConnectionsTest {
     private void exercise(HikariDataSource pool) throws Exception {
         FanoutBuilder<Connection> builder = Fanout.builder(PostgresStore.of(pool));
         declare(builder, Documents.of("viewed").view("public.listing"));
-        declare(builder, Documents.of("queried").query("select * from public.listing where not document ? 'x?'"));
+        declare(
+                builder,
+                Documents.of("queried")
+                        .query("select * from public.listing /* /* a */ it's */ where not document ? 'x?'"));
         declare(builder, Documents.of("loaded").loader("select no, code from public.item", (ids, tx) -> read(tx)));
         try (Fanout<Connection> fanout = builder.build()) {
             stores.keySet().forEach(documents -> documents.open(fanout));
@@ -126,7 +129,10 @@ class DocumentConnectionsTest {
         Map<String, String> store = new ConcurrentHashMap<>();
         Documents definition = source.idColumns("no", "code")
                 .table("public.item", List.of("no", "code"))
-                .table("public.brand", "id", "select no, code from public.item where brand_id = any(?)")
+                .table(
+                        "public.brand",
+                        "id",
+                        "select no, code from public.item /* /* a */ why? */ where brand_id = any(?)")
                 .pageSize(3)
                 .installTriggers();
         stores.put(definition.declare(builder), store);
