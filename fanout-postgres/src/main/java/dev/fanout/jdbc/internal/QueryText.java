@@ -51,11 +51,11 @@ public final class QueryText {
     /** Replaces each match in the {@linkplain #mask masked} text, from left to right. */
     public static String replace(String sql, Pattern pattern, UnaryOperator<String> replacement) {
         StringBuilder result = new StringBuilder();
-        int end = 0;
-        for (Matcher match = pattern.matcher(mask(sql)); match.find(); end = match.end()) {
-            result.append(sql, end, match.start()).append(replacement.apply(match.group()));
+        int copied = 0;
+        for (Matcher match = pattern.matcher(mask(sql)); match.find(); copied = match.end()) {
+            result.append(sql, copied, match.start()).append(replacement.apply(match.group()));
         }
-        return result.append(sql, end, sql.length()).toString();
+        return result.append(sql, copied, sql.length()).toString();
     }
 
     /**

@@ -83,9 +83,9 @@ abstract class HealthScenarios<T> {
                 start(builder(connect()).child("jobs", c -> c.of("orders").queue()));
         node.queue("jobs").register(InstanceSpec.of("worker"));
         append(node);
-        try (var consumer = node.queue("jobs").consume(ConsumerSpec.of(item -> Outcome.park("invalid")))) {
-            until(() -> !node.status().isHealthy());
-        }
+        var consumer = node.queue("jobs").consume(ConsumerSpec.of(item -> Outcome.park("invalid")));
+        until(() -> !node.status().isHealthy());
+        consumer.close();
         node.queue("jobs").requeue(node.queue("jobs").dead("worker", 10));
 
         assertThat(errors(node, node.status())).containsExactly("dead_queue_items");
