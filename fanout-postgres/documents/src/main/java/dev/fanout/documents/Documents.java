@@ -254,7 +254,8 @@ public final class Documents {
      * @param table the name as in SQL, optionally with a schema
      * @param column the column whose old and new values are looked up
      * @param lookup selects the affected ids, as in {@code select id from product where brand_id = any(?)}. Each parameter
-     *     is the array of values. It must not read the changed row, which may be gone
+     *     is the array of values, so write jsonb's operator {@code ?} as {@code ??}. It must not read the changed row,
+     *     which may be gone
      * @return the definition
      */
     public Documents table(String table, String column, String lookup) {

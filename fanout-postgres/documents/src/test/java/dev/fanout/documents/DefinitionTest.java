@@ -40,6 +40,15 @@ class DefinitionTest {
     }
 
     @Test
+    void a_lookup_with_a_single_question_mark_as_an_operator_is_told_to_double_it() {
+        Documents names = Documents.of("product").query(NAMES);
+        String lookup = "select id from product where to_jsonb(name) %s and brand_id = any(?)";
+        for (String operator : new String[] {"? 'a'", "?| array['a']", "?& array['a']", "@? '$.a'"}) {
+            refused(names.table("brand", "id", lookup.formatted(operator)), "jsonb's ? as ??");
+        }
+    }
+
+    @Test
     void a_definition_that_does_not_fit_the_database_is_refused_with_its_cause() {
         Documents names = Documents.of("product").query(NAMES);
         refused(Documents.of("product").table("product", "id"), "nothing to load");

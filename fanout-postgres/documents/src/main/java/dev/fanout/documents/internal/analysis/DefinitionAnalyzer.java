@@ -41,6 +41,8 @@ import org.jspecify.annotations.Nullable;
 /** Checks a definition against the database, and derives its {@link AnalyzedDefinition}. Used once. */
 public final class DefinitionAnalyzer {
 
+    private static final String LOOKUP_OF = "the lookup of ";
+
     private final Definition definition;
     private final Sql sql;
     private final Connection tx;
@@ -79,6 +81,9 @@ public final class DefinitionAnalyzer {
                 throw e;
             }
             String remedy = "42501".equals(e.getSQLState()) ? "grant that privilege to the role" : "correct it";
+            if ("42601".equals(e.getSQLState()) && subject.startsWith(LOOKUP_OF)) {
+                remedy += ". In a lookup, ? is a parameter, so write an operator such as jsonb's ? as ??";
+            }
             throw new StartRefusedException(
                     "documents " + definition.name + ": " + subject + " fails: " + Failures.describe(e) + "; " + remedy,
                     e);
@@ -333,7 +338,7 @@ public final class DefinitionAnalyzer {
             dependencies.put(name, Dependency.DIRECT);
             return;
         }
-        subject = "the lookup of " + owner;
+        subject = LOOKUP_OF + owner;
         String from = Sql.subquery(lookup);
         List<Boolean> arrays = catalog.parameters(from);
         if (arrays.contains(false)) {
