@@ -28,6 +28,8 @@ import picocli.CommandLine.Parameters;
         footer = {
             "%n'pending' means that an event is on its way to the child, 'failing' that the child retries it, and 'paused'"
                     + " that it waits for a resume. For 'parked', NEXT says what follows.",
+            "%n'excluded' means that the child will not receive the latest event: a filter rejected it, it was lost, or it"
+                    + " was published before the child was attached.",
             "%nA child is 'caught up' if the entity's later events are of types that it does not take. The command"
                     + " cannot tell that once the child has lost events in that partition.",
             "%n'fell back' means that the handler's fallback has handled the latest event, and 'discarded' that you gave it up."
@@ -50,7 +52,7 @@ final class TraceCommand implements Action {
             description = "Show the last N events. Default: 20.")
     int limit = 20;
 
-    @Option(names = "--payloads", description = "Include the payloads.")
+    @Option(names = "--payloads", description = "Include the payloads, and only with --json also the headers.")
     boolean payloads;
 
     @Mixin
