@@ -33,7 +33,7 @@ final class HistoryPolicyCommand implements Action {
 
     @Override
     public Exit run(Session session) {
-        Optional<HistoryPolicy> wanted = Optional.ofNullable(policy).map(HistoryPolicy::parse);
+        Optional<HistoryPolicy> wanted = Optional.ofNullable(policy).map(HistoryPolicyCommand::parse);
         Duration retention = retention(session);
         Rebuilds<?> rebuilds = session.fanout().rebuilds();
         Optional<HistoryPolicy> before = rebuilds.historyPolicy(stream);
@@ -63,6 +63,14 @@ final class HistoryPolicyCommand implements Action {
                                 : stream + " has the history policy " + shown + ". Every event stays for at least the"
                                         + " log's retention, " + Units.duration(retention) + ".");
         return Exit.OK;
+    }
+
+    private static HistoryPolicy parse(String text) {
+        try {
+            return HistoryPolicy.parse(text);
+        } catch (IllegalArgumentException invalid) {
+            throw CommandFailure.usage(String.valueOf(invalid.getMessage()), "See: fanout history-policy --help");
+        }
     }
 
     private Duration retention(Session session) {

@@ -235,8 +235,8 @@ class CommandsTest {
     @Test
     void history_policy_is_shown_and_set() throws Exception {
         assertThat(run("history-policy assets").exits(0).out()).contains("no history policy");
-        assertThat(run("history-policy assets 7 --yes").err()).contains("such as 7d");
-        assertThat(run("history-policy assets 7s --yes").err()).contains("time unit");
+        assertThat(run("history-policy assets 7 --yes").exits(64).err()).contains("such as 7d");
+        assertThat(run("history-policy assets 7s --yes").exits(4).err()).contains("time unit");
         assertThat(run("history-policy asets").exits(4).err()).contains("assets");
 
         run("history-policy assets 30d --yes").exits(0);
