@@ -257,9 +257,7 @@ public final class Append {
     @CheckReturnValue
     public Append header(String name, String value) {
         Names.checkPrintable("header name", name);
-        if (!"".equals(value)) {
-            Names.checkText("value of header " + name, value, MAX_HEADER);
-        }
+        Names.checkText("value of header " + name, value, 0, MAX_HEADER);
         if (name.equals(Event.REVISION_HEADER) && Revisions.parse(value) == 0) {
             throw new IllegalArgumentException(
                     "invalid value of header " + name + " " + Texts.quoted(value) + ": " + Revisions.RULE);

@@ -53,9 +53,13 @@ final class Names {
     }
 
     static String checkText(String what, @Nullable String text, int max) {
-        if (text == null || text.isEmpty() || text.length() > max) {
+        return checkText(what, text, 1, max);
+    }
+
+    static String checkText(String what, @Nullable String text, int min, int max) {
+        if (text == null || text.length() < min || text.length() > max) {
             throw new IllegalArgumentException(
-                    "invalid " + what + " " + Texts.quoted(text) + ": use 1 to " + max + " characters");
+                    "invalid " + what + " " + Texts.quoted(text) + ": use " + min + " to " + max + " characters");
         }
         if (!storable(text)) {
             throw new IllegalArgumentException("invalid " + what + " " + Texts.quoted(text)

@@ -110,7 +110,9 @@ class AppendTest {
                 .withMessageContaining("1 to 512")
                 .satisfies(refusal -> assertThat(refusal.getMessage()).hasSizeLessThan(200));
         assertThatIllegalArgumentException().isThrownBy(() -> APPEND.key("x".repeat(201)));
-        assertThatIllegalArgumentException().isThrownBy(() -> APPEND.header("trace", "x".repeat(8_193)));
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> APPEND.header("trace", "x".repeat(8_193)))
+                .withMessageContaining("use 0 to 8192 characters");
         assertThat(Append.to("asset", "😀".repeat(256)).entity().id()).hasSize(512);
     }
 

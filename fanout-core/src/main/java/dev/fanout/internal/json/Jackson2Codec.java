@@ -270,7 +270,7 @@ public final class Jackson2Codec implements Codec, BoundedEncoder, MemberEncoder
                 throw new CodecException("there is more than one JSON document", null);
             }
         } catch (IOException failure) {
-            throw JacksonExceptionRedactor.wrap("it is not JSON", failure);
+            throw JacksonExceptionRedactor.unreadable(failure);
         }
     }
 

@@ -239,7 +239,7 @@ public final class Jackson3Codec implements Codec, BoundedEncoder, MemberEncoder
                 throw new CodecException("there is more than one JSON document", null);
             }
         } catch (JacksonException failure) {
-            throw JacksonExceptionRedactor.wrap("it is not JSON", failure);
+            throw JacksonExceptionRedactor.unreadable(failure);
         }
     }
 

@@ -121,6 +121,12 @@ public final class JacksonExceptionRedactor {
         return new CodecException(what + ": " + describe(failure), brief ? failure : null);
     }
 
+    /** Wraps a failure of the parser, which also refuses valid JSON that exceeds one of its limits. */
+    static CodecException unreadable(Throwable failure) {
+        boolean limit = failure.getClass().getSimpleName().equals("StreamConstraintsException");
+        return wrap(limit ? "it exceeds a limit of the JSON parser" : "it is not JSON", failure);
+    }
+
     private static String reason(Throwable failure) {
         String kind = failure.getClass().getSimpleName();
         String message = originalMessage(failure);

@@ -55,13 +55,13 @@ class CodecTest {
                 Map.entry("{\"n\":1e1001}", "1002 digits"),
                 Map.entry("1e131071", "131072 digits"),
                 Map.entry("-1e-1000", "1001 digits"),
-                Map.entry("9".repeat(1_001), "not JSON"),
-                Map.entry("{\"" + "n".repeat(50_001) + "\":1}", "not JSON"),
+                Map.entry("9".repeat(1_001), "exceeds a limit"),
+                Map.entry("{\"" + "n".repeat(50_001) + "\":1}", "exceeds a limit"),
                 Map.entry("1e-16384", "numeric"),
                 Map.entry("0.01e-16382", "numeric"),
                 Map.entry("[1e99999999999]", "numeric"),
                 Map.entry("{\"a\":-1E-99999999999}", "numeric"),
-                Map.entry("[".repeat(5_000) + "]".repeat(5_000), "not JSON")));
+                Map.entry("[".repeat(5_000) + "]".repeat(5_000), "exceeds a limit")));
     }
 
     static Stream<Arguments> accepted() {
