@@ -10,30 +10,37 @@ import java.util.regex.Pattern;
 /** The SQL lexer. Finds and rewrites the parts of a query that are outside its comments, strings and quoted names. */
 public final class QueryText {
 
-    /**
-     * Matches a string, a quoted name, a line comment or the start of a block comment. The lookahead lists their first
-     * characters, so that the matcher does not try every alternative at every position.
-     */
-    private static final Pattern TOKEN = Pattern.compile("(?s)(?=[eE'\"/$-])(?:'[^']*+'|\"[^\"]*+\"|--[^\\r\\n]*+|/\\*"
-            + "|(?<![\\w$\\P{ASCII}])(?:[eE]'(?:[^'\\\\]++|\\\\.|'(?:\\s|--[^\\r\\n]*+)*+')*+'"
-            + "|(\\$[\\w\\P{ASCII}]*+\\$).*?\\1))");
+    /** The server continues an escape string after a doubled quote, and in the string on the next line. */
+    private static final Pattern SERVER_TOKEN = token("|'(?:\\s|--[^\\r\\n]*+)*+'");
 
-    private static final Pattern NESTED_COMMENT = Pattern.compile("/\\*|\\*/");
-    private static final Pattern FLAT_COMMENT = Pattern.compile("\\*/");
+    /** The driver ends an escape string at its first unescaped quote, and reads what follows as a plain string. */
+    private static final Pattern DRIVER_TOKEN = token("");
+
+    private static final Pattern COMMENT_DELIMITER = Pattern.compile("/\\*|\\*/");
     private static final Pattern FINAL_SEMICOLONS = Pattern.compile(";[;\\s]*+\\z");
     private static final Pattern QUESTION_MARKS = Pattern.compile("\\?\\??");
 
     private QueryText() {}
 
-    /** Overwrites comments with spaces, and strings, quoted names and an unclosed comment with double quotes. */
-    public static String mask(String sql) {
-        return mask(sql, NESTED_COMMENT);
+    /**
+     * Matches a string, a quoted name, a line comment or the start of a block comment. The lookahead lists their first
+     * characters, so that the matcher does not try every alternative at every position.
+     */
+    private static Pattern token(String escapeStringContinuation) {
+        return Pattern.compile("(?s)(?=[eE'\"/$-])(?:'[^']*+'|\"[^\"]*+\"|--[^\\r\\n]*+|/\\*"
+                + "|(?<![\\w$\\P{ASCII}])(?:[eE]'(?:[^'\\\\]++|\\\\." + escapeStringContinuation + ")*+'"
+                + "|(\\$[\\w\\P{ASCII}]*+\\$).*?\\1))");
     }
 
-    private static String mask(String sql, Pattern commentDelimiter) {
+    /** Overwrites comments with spaces, and strings, quoted names and an unclosed comment with double quotes. */
+    public static String mask(String sql) {
+        return mask(sql, SERVER_TOKEN);
+    }
+
+    private static String mask(String sql, Pattern tokens) {
         char[] masked = sql.toCharArray();
-        Matcher token = TOKEN.matcher(sql);
-        Matcher delimiter = commentDelimiter.matcher(sql);
+        Matcher token = tokens.matcher(sql);
+        Matcher delimiter = COMMENT_DELIMITER.matcher(sql);
         for (int end = 0; token.find(end); ) {
             end = token.end();
             int depth = token.group().equals("/*") ? 1 : 0;
@@ -69,17 +76,14 @@ public final class QueryText {
     }
 
     /**
-     * Doubles the question marks of operators, which the driver would take for parameters. It MUST also double those that a
-     * comment has only because comments nest, because stored fingerprints of documents hash them that way.
+     * Doubles the question marks that the driver would take for parameters. It MUST read strings as the driver does, because
+     * the driver undoes the doubling.
      */
     public static String withoutParameters(String sql) {
-        String nested = mask(sql);
-        String flat = mask(sql, FLAT_COMMENT);
+        String masked = mask(sql, DRIVER_TOKEN);
         StringBuilder result = new StringBuilder(sql);
-        for (int i = sql.lastIndexOf('?'); i >= 0; i = sql.lastIndexOf('?', i - 1)) {
-            if ((nested.charAt(i) == ' ' ? flat : nested).charAt(i) == '?') {
-                result.insert(i, '?');
-            }
+        for (int i = masked.lastIndexOf('?'); i >= 0; i = masked.lastIndexOf('?', i - 1)) {
+            result.insert(i, '?');
         }
         return result.toString();
     }

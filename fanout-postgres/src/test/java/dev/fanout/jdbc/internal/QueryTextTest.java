@@ -3,8 +3,10 @@ package dev.fanout.jdbc.internal;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.sql.SQLException;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.postgresql.core.Parser;
 
 class QueryTextTest {
 
@@ -50,9 +52,19 @@ class QueryTextTest {
     }
 
     @Test
-    void the_question_marks_of_a_nested_comment_stay_as_stored_fingerprints_have_them() {
-        assertThat(QueryText.withoutParameters("/* a? /* b? */ c? 'd?' */ j ?| k"))
-                .isEqualTo("/* a? /* b? */ c?? 'd?' */ j ??| k");
+    void the_driver_restores_the_query_whose_question_marks_were_doubled() throws SQLException {
+        for (String value : List.of(
+                "E'Say '\n'\\'why?\\' twice'",
+                "E'a'\n'it\\'s' || (j ? 'a') || E'b'\n'it\\'s'",
+                "E'it''s \\'why?\\' twice'",
+                "$é$a?$é$",
+                "1 -- why\r + 1 /* a\n b? */",
+                "/* a? /* b? */ c? 'd?' */ j ?| k")) {
+            String query = "select " + value;
+            assertThat(Parser.parseJdbcSql(QueryText.withoutParameters(query), true, true, false, false, true))
+                    .extracting(parsed -> parsed.nativeSql)
+                    .containsExactly(query);
+        }
     }
 
     @Test

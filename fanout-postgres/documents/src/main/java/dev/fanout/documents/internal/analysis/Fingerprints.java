@@ -7,13 +7,21 @@ import dev.fanout.documents.internal.analysis.CatalogReader.Read;
 import dev.fanout.documents.internal.definition.Definition;
 import dev.fanout.documents.internal.sql.Column;
 import dev.fanout.documents.internal.sql.Keys;
+import dev.fanout.documents.internal.sql.Sql;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /** Identifies the versions of a definition. A deploy changes both hashes; a migration changes only the fingerprint. */
 public final class Fingerprints {
+
+    /** Finds the question marks that are hashed twice. It is no exact lexer, but MUST NOT change: fingerprints are stored. */
+    private static final Pattern HASHED_TOKEN = Pattern.compile(
+            "(?s)\\b[eE]'(?:[^'\\\\]++|\\\\.|'')*+'|'[^']*+'|\"[^\"]*+\"|--[^\\n]*+|/\\*.*?\\*/|(\\$\\w*\\$).*?\\1|\\?");
 
     private Fingerprints() {}
 
@@ -32,10 +40,18 @@ public final class Fingerprints {
      * therefore takes only the declared dependencies. */
     static String fingerprint(
             Definition definition, DocumentQuery source, List<Read> reads, Map<String, Dependency> dependencies) {
-        List<String> parts = new ArrayList<>(List.of(definition.revision, source.from(), types(source.id())));
+        String from = definition.view == null ? hashedText(Objects.requireNonNull(definition.query)) : source.from();
+        List<String> parts = new ArrayList<>(List.of(definition.revision, from, types(source.id())));
         reads.forEach(read -> parts.add(read.name() + read.body() + read.columns()));
         new TreeMap<>(dependencies).forEach((name, dependency) -> parts.add(name + dependency.lookup()));
         return Keys.hash(String.join("\n", parts), 16);
+    }
+
+    /** Returns a query as fingerprints hash it. The text is never run. */
+    static String hashedText(String query) {
+        return Sql.subquery(HASHED_TOKEN
+                .matcher(query)
+                .replaceAll(token -> token.group().equals("?") ? "??" : Matcher.quoteReplacement(token.group())));
     }
 
     static String types(List<Column> columns) {
