@@ -26,8 +26,8 @@ final class CommandFailure extends RuntimeException {
     }
 
     /** Refuses text in which the JVM has replaced bytes that it could not decode. Never quotes it: it may be a password. */
-    static void requireDecoded(String name, String text) {
-        if (text.indexOf('\uFFFD') >= 0) {
+    static void requireDecoded(String name, @Nullable String text) {
+        if (text != null && text.indexOf('\uFFFD') >= 0) {
             throw usage(
                     name + " has bytes that the locale's encoding, " + System.getProperty("native.encoding")
                             + ", cannot decode",

@@ -100,21 +100,34 @@ final class ConnectionSettings {
         String url = option != null ? option : environment.getOrDefault("DATABASE_URL", "");
         // An empty --url is usually an unset shell variable, and must not select another database.
         if (option != null || !url.isEmpty()) {
-            resolved.readUrl(url.strip(), option != null ? "--url" : "DATABASE_URL");
+            String source = option != null ? "--url" : "DATABASE_URL";
+            CommandFailure.requireDecoded(source, url);
+            resolved.readUrl(url.strip(), source);
         }
-        resolved.putIfAbsent("service", environment.get("PGSERVICE"));
+        resolved.readVariable("PGSERVICE", "service", environment);
         String service = resolved.settings.remove("service");
         if (service != null) {
             resolved.readService(ServiceFile.read(service, environment));
         }
-        TARGET_VARIABLES.forEach((variable, name) -> resolved.putIfAbsent(name, environment.get(variable)));
-        resolved.putIfAbsent("hostaddr", environment.get("PGHOSTADDR"));
+        TARGET_VARIABLES.forEach((variable, name) -> resolved.readVariable(variable, name, environment));
+        resolved.readVariable("PGHOSTADDR", "hostaddr", environment);
         if (url.isEmpty() && resolved.settings.isEmpty()) {
             throw CommandFailure.usage(
                     "no database is given", "Pass --url, or set DATABASE_URL, or set PGHOST, PGDATABASE and PGUSER.");
         }
-        OTHER_VARIABLES.forEach((variable, name) -> resolved.putIfAbsent(name, environment.get(variable)));
+        OTHER_VARIABLES.forEach((variable, name) -> resolved.readVariable(variable, name, environment));
+        if (!resolved.settings.containsKey("password")) {
+            CommandFailure.requireDecoded("PGPASSFILE", environment.get("PGPASSFILE"));
+        }
         return resolved.dataSource();
+    }
+
+    /** Ignores a variable that the URL or the service overrides, even if the JVM could not decode it. */
+    private void readVariable(String variable, String name, Map<String, String> environment) {
+        if (!settings.containsKey(DRIVER_NAMES.getOrDefault(name, name))) {
+            CommandFailure.requireDecoded(variable, environment.get(variable));
+            putIfAbsent(name, environment.get(variable));
+        }
     }
 
     private void putIfAbsent(String name, @Nullable String value) {

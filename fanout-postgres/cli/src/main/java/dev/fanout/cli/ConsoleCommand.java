@@ -32,6 +32,7 @@ final class ConsoleCommand implements Action {
                 .showPayloads(showPayloads)
                 .build();
         String token = session.environment().get("FANOUT_CONSOLE_TOKEN");
+        CommandFailure.requireDecoded("FANOUT_CONSOLE_TOKEN", token);
         try (ConsoleServer server = ConsoleServer.start(console, port, token)) {
             // A configured token outlives the process, so it must not reach a service's log.
             URI login = token == null ? server.loginUri() : server.loginUri().resolve("login?token=TOKEN");

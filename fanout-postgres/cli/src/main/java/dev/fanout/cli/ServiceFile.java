@@ -19,6 +19,8 @@ final class ServiceFile {
     static Map<String, String> read(String service, Map<String, String> environment) {
         String home = environment.getOrDefault("HOME", System.getProperty("user.home"));
         String own = environment.getOrDefault("PGSERVICEFILE", "");
+        CommandFailure.requireDecoded("PGSERVICEFILE", own);
+        CommandFailure.requireDecoded("PGSYSCONFDIR", environment.get("PGSYSCONFDIR"));
         List<Path> files = new ArrayList<>();
         files.add(own.isEmpty() ? Path.of(home, ".pg_service.conf") : Path.of(own));
         if (environment.containsKey("PGSYSCONFDIR")) {

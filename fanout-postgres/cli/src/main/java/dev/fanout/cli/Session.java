@@ -60,13 +60,7 @@ final class Session implements AutoCloseable {
         return options.schema;
     }
 
-    /** Returns the environment, unless the JVM could not decode one of fanout's or libpq's variables. */
     Map<String, String> environment() {
-        environment.forEach((name, value) -> {
-            if (name.matches("DATABASE_URL|PG[A-Z_]+|FANOUT_CONSOLE_TOKEN")) {
-                CommandFailure.requireDecoded(name, value);
-            }
-        });
         return environment;
     }
 

@@ -109,9 +109,24 @@ class UsageTest {
         assertThat(Run.of(Map.of(), "trace", "asset", damaged).exits(64).err())
                 .contains("argument 3 has bytes", "LC_ALL=C.UTF-8")
                 .doesNotContain("s3cret");
-        assertThat(Run.of(Map.of("PGPASSWORD", damaged), "status").exits(64).err())
+        assertThat(Run.of(Map.of("PGHOST", "127.0.0.1", "PGPASSWORD", damaged), "status")
+                        .exits(64)
+                        .err())
                 .contains("PGPASSWORD has bytes", "LC_ALL=C.UTF-8")
                 .doesNotContain("s3cret");
         assertThat(Run.of(Map.of("PWD", damaged), "status").exits(64).err()).contains("no database is given");
+    }
+
+    @Test
+    void only_a_variable_that_is_read_must_be_decodable() {
+        for (String name : new String[] {"PGDATA", "DATABASE_URL", "PGUSER", "PGPASSWORD", "PGPASSFILE"}) {
+            assertThat(ConnectionSettings.resolve("postgres://u:p@127.0.0.1/shop", Map.of(name, "j\uFFFDrgen"))
+                            .getUser())
+                    .isEqualTo("u");
+        }
+        assertThat(Run.of(Map.of("DATABASE_URL", "j\uFFFDrgen"), "status")
+                        .exits(64)
+                        .err())
+                .contains("DATABASE_URL has bytes");
     }
 }
