@@ -6,9 +6,9 @@ import java.util.Arrays;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.stream.Stream;
-import org.springframework.beans.factory.config.BeanFactoryPostProcessor;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
-import org.springframework.context.annotation.Configuration;
+import org.springframework.context.ApplicationContextInitializer;
+import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.core.env.CompositePropertySource;
 import org.springframework.core.env.ConfigurableEnvironment;
 import org.springframework.core.env.EnumerablePropertySource;
@@ -20,18 +20,27 @@ import org.springframework.util.ClassUtils;
  *
  * <p>fanout 0.12 put Flyway on the class path, also without the starter, so an application may never have declared it. Boot would
  * skip its migrations silently. Boot 4 runs Flyway only through a module that the application declares itself.
+ *
+ * <p>This module MUST NOT list auto-configurations: in a shaded jar, its list would replace Boot's own.
  */
-@Configuration(proxyBeanMethods = false)
-final class MissingFlywayCheck implements BeanFactoryPostProcessor {
+final class MissingFlywayCheck implements ApplicationContextInitializer<ConfigurableApplicationContext> {
 
     private static final String BOOT_3 = "org.springframework.boot.autoconfigure.flyway.FlywayAutoConfiguration";
 
+    /** Only a context with auto-configuration has this bean. Spring Cloud's bootstrap context, for one, never ran Flyway. */
+    private static final String AUTO_CONFIGURED = "org.springframework.boot.autoconfigure.AutoConfigurationPackages";
+
+    /** Defers the check until the configuration classes have added their property sources. */
     @Override
-    public void postProcessBeanFactory(ConfigurableListableBeanFactory beans) {
+    public void initialize(ConfigurableApplicationContext context) {
+        context.addBeanFactoryPostProcessor(beans -> check(beans, context.getEnvironment()));
+    }
+
+    private static void check(ConfigurableListableBeanFactory beans, ConfigurableEnvironment environment) {
         ClassLoader loader = Objects.requireNonNull(beans.getBeanClassLoader());
-        ConfigurableEnvironment environment = beans.getBean("environment", ConfigurableEnvironment.class);
         if (ClassUtils.isPresent("org.flywaydb.core.Flyway", loader)
                 || !ClassUtils.isPresent(BOOT_3, loader)
+                || !beans.containsBeanDefinition(AUTO_CONFIGURED)
                 || !environment.getProperty("spring.flyway.enabled", "true").equalsIgnoreCase("true")) {
             return;
         }

@@ -14,14 +14,19 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.beans.factory.support.BeanDefinitionRegistry;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.autoconfigure.AutoConfigurationPackages;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.context.annotation.ImportCandidates;
 import org.springframework.boot.test.context.FilteredClassLoader;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.context.ApplicationContextInitializer;
+import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.core.env.CompositePropertySource;
 import org.springframework.core.env.PropertySource;
 import org.springframework.core.env.SystemEnvironmentPropertySource;
+import org.springframework.core.io.support.SpringFactoriesLoader;
 import org.springframework.util.ClassUtils;
 
 /** An application that needs Flyway, and has not declared it, does not start. */
@@ -72,6 +77,18 @@ class MissingFlywayTest {
         assertStarts(runner.withPropertyValues("spring.flyway.enabled=false"));
     }
 
+    @Test
+    void a_context_without_auto_configuration_needs_no_flyway() {
+        assertStarts(withCheck(withoutFlyway).withPropertyValues("spring.flyway.locations=classpath:sql"));
+    }
+
+    @Test
+    void only_the_starter_lists_auto_configurations_because_a_shaded_jar_keeps_one_list() {
+        assertThat(ImportCandidates.load(AutoConfiguration.class, null).getCandidates())
+                .noneMatch(
+                        name -> name.startsWith("dev.fanout.spring.") && !name.startsWith("dev.fanout.spring.boot."));
+    }
+
     private static void assertRefusedOnBoot3(ApplicationContextRunner runner, String cause) {
         if (IS_BOOT_3) {
             assertRefused(runner, cause);
@@ -91,14 +108,27 @@ class MissingFlywayTest {
         runner.run(context -> assertThat(context).hasNotFailed());
     }
 
-    /** Takes the configurations from Boot's list, so that a missing entry fails the tests. */
     private static ApplicationContextRunner runner(ClassLoader loader) {
+        return withCheck(loader)
+                .withInitializer(context ->
+                        AutoConfigurationPackages.register((BeanDefinitionRegistry) context.getBeanFactory(), "shop"));
+    }
+
+    /** Takes the initializer and the configurations from Boot's lists, so that a missing entry fails the tests. */
+    @SuppressWarnings("unchecked")
+    private static ApplicationContextRunner withCheck(ClassLoader loader) {
+        ApplicationContextInitializer<ConfigurableApplicationContext> check =
+                SpringFactoriesLoader.loadFactories(ApplicationContextInitializer.class, null).stream()
+                        .filter(initializer -> initializer.getClass().getName().startsWith("dev.fanout.spring.Missing"))
+                        .findFirst()
+                        .orElseThrow();
         Class<?>[] configurations = ImportCandidates.load(AutoConfiguration.class, null).getCandidates().stream()
                 .filter(name -> name.startsWith("dev.fanout.") && name.contains("Flyway"))
                 .map(name -> ClassUtils.resolveClassName(name, null))
                 .toArray(Class<?>[]::new);
         return new ApplicationContextRunner()
                 .withClassLoader(loader)
+                .withInitializer(check)
                 .withConfiguration(AutoConfigurations.of(configurations));
     }
 }
