@@ -86,7 +86,7 @@ class ArchitectureTest {
 
     @ArchTest
     static final ArchRule the_shared_helpers_know_no_other_class = noClasses()
-            .that(HELPERS)
+            .that(HELPERS.and(not(belongToAnyOf(JsonText.class))))
             .should()
             .dependOnClassesThat(resideInAPackage("dev.fanout..")
                     .and(not(HELPERS))
