@@ -7,23 +7,19 @@ import dev.fanout.Fanout;
 import dev.fanout.InstanceSpec;
 import dev.fanout.Outcome;
 import dev.fanout.postgres.PostgresStore;
-import dev.fanout.testkit.TestDatabase;
 import java.sql.Connection;
 import java.util.function.LongConsumer;
 import javax.sql.DataSource;
 
 /** A queue with one FIFO instance and eight items in flight, as {@code @FanoutConsumer(concurrency = "8")} declares it. */
 final class FanoutJobQueue implements JobQueue {
-    private final TestDatabase database;
     private final Fanout<Connection> fanout;
 
-    FanoutJobQueue(TestDatabase database, DataSource pool) {
-        this.database = database;
+    FanoutJobQueue(DataSource pool) {
         this.fanout = Fanout.builder(PostgresStore.of(pool)).stream("orders", s -> s.entities("order"))
                 .child("jobs", c -> c.of("orders").queue())
                 .build();
         fanout.queue("jobs").register(InstanceSpec.of("worker").inFlight(THREADS));
-        fanout.start();
     }
 
     @Override
@@ -37,12 +33,8 @@ final class FanoutJobQueue implements JobQueue {
     }
 
     @Override
-    public void awaitEnqueued(int jobs) {
-        Bench.await("the backlog", () -> database.number(Sql.named("jobs-count-items")), jobs);
-    }
-
-    @Override
     public void consume(LongConsumer handler) {
+        fanout.start();
         fanout.queue("jobs")
                 .consume(ConsumerSpec.of(item -> {
                             handler.accept(Long.parseLong(item.event().entity().id()));

@@ -15,7 +15,7 @@ interface JobQueue extends AutoCloseable {
     /** A JSON document of 200 bytes. */
     String PAYLOAD = "{\"text\": \"" + "x".repeat(188) + "\"}";
 
-    /** Creates a contender's tables, and starts everything except its handler threads. */
+    /** Creates a contender's tables, and starts nothing. */
     @FunctionalInterface
     interface Factory {
         JobQueue open(TestDatabase database, DataSource pool);
@@ -27,10 +27,7 @@ interface JobQueue extends AutoCloseable {
     /** Wakes the queue after a commit. */
     void committed();
 
-    /** Waits until so many committed jobs can be claimed. */
-    default void awaitEnqueued(int jobs) {}
-
-    /** Starts the handler threads. */
+    /** Starts the library and its handler threads. */
     void consume(LongConsumer handler);
 
     @Override

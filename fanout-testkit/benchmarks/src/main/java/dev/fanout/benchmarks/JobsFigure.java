@@ -9,6 +9,7 @@ import java.sql.PreparedStatement;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -40,8 +41,8 @@ final class JobsFigure implements Figure {
         Map<String, JobQueue.Factory> contenders = new LinkedHashMap<>();
         contenders.put("hand", HandJobQueue::new);
         Peers.schedulerJobs().ifPresent(scheduler -> contenders.put("dbscheduler", scheduler));
-        contenders.put("fanout", FanoutJobQueue::new);
-        contenders.put("projection", ProjectionJobQueue::new);
+        contenders.put("fanout", (database, pool) -> new FanoutJobQueue(pool));
+        contenders.put("projection", (database, pool) -> new ProjectionJobQueue(pool));
         Map<Metric, Rounds<String>> results = new EnumMap<>(Metric.class);
         // The first round warms the JVM up.
         for (int round = -1; round < bench.form().comparison().rounds(); round++) {
@@ -102,11 +103,10 @@ final class JobsFigure implements Figure {
                     }
                 }
             }
-            queue.awaitEnqueued(jobs);
-            long begun = System.nanoTime();
             queue.consume(id -> handledAt.put(id, System.nanoTime()));
             awaitHandled();
-            values.put(Metric.DRAIN, jobs * 1e9 / (System.nanoTime() - begun));
+            long firstCall = Collections.min(handledAt.values());
+            values.put(Metric.DRAIN, jobs * 1e9 / (System.nanoTime() - firstCall));
         }
 
         void paced() throws SQLException {

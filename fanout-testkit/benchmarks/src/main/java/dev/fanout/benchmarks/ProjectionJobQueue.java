@@ -5,7 +5,6 @@ import dev.fanout.Append;
 import dev.fanout.Fanout;
 import dev.fanout.Outcome;
 import dev.fanout.postgres.PostgresStore;
-import dev.fanout.testkit.TestDatabase;
 import java.sql.Connection;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongConsumer;
@@ -14,11 +13,9 @@ import javax.sql.DataSource;
 /** A plain projection with eight calls at once, as {@code @FanoutHandler} declares it. */
 final class ProjectionJobQueue implements JobQueue {
     private final CompletableFuture<LongConsumer> handler = new CompletableFuture<>();
-    private final TestDatabase database;
     private final Fanout<Connection> fanout;
 
-    ProjectionJobQueue(TestDatabase database, DataSource pool) {
-        this.database = database;
+    ProjectionJobQueue(DataSource pool) {
         this.fanout = Fanout.builder(PostgresStore.of(pool)).stream("orders", s -> s.entities("order"))
                 .child(
                         "jobs",
@@ -27,8 +24,6 @@ final class ProjectionJobQueue implements JobQueue {
                             return Outcome.applied();
                         }))
                 .build();
-        fanout.children().pause("jobs");
-        fanout.start();
     }
 
     @Override
@@ -42,14 +37,9 @@ final class ProjectionJobQueue implements JobQueue {
     }
 
     @Override
-    public void awaitEnqueued(int jobs) {
-        Bench.await("the backlog", () -> database.number(Sql.named("count-log")), jobs);
-    }
-
-    @Override
     public void consume(LongConsumer consumer) {
         handler.complete(consumer);
-        fanout.children().resume("jobs");
+        fanout.start();
     }
 
     @Override

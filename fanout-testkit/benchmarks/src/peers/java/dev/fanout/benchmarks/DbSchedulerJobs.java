@@ -33,7 +33,7 @@ final class DbSchedulerJobs implements JobQueue.Factory {
                     .execute((instance, context) -> handler.accept(Long.parseLong(instance.getId())));
             this.scheduler = Scheduler.create(pool, task)
                     .threads(THREADS)
-                    .pollUsingLockAndFetch(1, 4)
+                    .pollUsingLockAndFetch(4, 20)
                     .build();
         }
 
