@@ -225,11 +225,12 @@ create table fanout.queue_held (
     CHECK (state = ANY (ARRAY['WAITING'::text, 'IN_FLIGHT'::text, 'BEHIND'::text, 'DEAD'::text]))
 ) with (autovacuum_vacuum_scale_factor=0.02, vacuum_truncate=off);
 CREATE INDEX queue_held_dead ON fanout.queue_held USING btree (instance, held_at, no) WHERE state = 'DEAD'::text;
-CREATE INDEX queue_held_due ON fanout.queue_held USING btree (instance, state, due_at) WHERE due_at IS NOT NULL;
+CREATE INDEX queue_held_due ON fanout.queue_held USING btree (instance, state, due_at, no) WHERE due_at IS NOT NULL;
 CREATE INDEX queue_held_entity ON fanout.queue_held USING btree (instance, entity_no, no) WHERE state <> 'DEAD'::text;
 CREATE INDEX queue_held_flight ON fanout.queue_held USING btree (instance, entity_no, no) WHERE state = 'IN_FLIGHT'::text;
 CREATE INDEX queue_held_holding ON fanout.queue_held USING btree (instance, entity_no, no) WHERE holds_entity;
 CREATE INDEX queue_held_reference ON fanout.queue_held USING btree (entity_no) WHERE tenant IS NOT NULL;
+CREATE TRIGGER erase_item_cause BEFORE INSERT OR UPDATE OF cause ON fanout.queue_held FOR EACH ROW WHEN (new.cause <> ALL (ARRAY['erased'::text, 'deferred by the handler'::text, 'its lease was over'::text])) EXECUTE FUNCTION fanout.erase_item_cause();
 CREATE TRIGGER record_discarded_item AFTER DELETE ON fanout.queue_held FOR EACH ROW WHEN (old.state <> 'IN_FLIGHT'::text) EXECUTE FUNCTION fanout.record_discarded_item();
 CREATE TRIGGER release_entity AFTER DELETE ON fanout.queue_held FOR EACH ROW WHEN (old.holds_entity) EXECUTE FUNCTION fanout.release_entity();
 
