@@ -407,6 +407,27 @@ public final class Fanout<T> implements AutoCloseable {
                         Objects.requireNonNull(timeout, "timeout"));
     }
 
+    /**
+     * Waits as {@link #awaitApplied(String, Appended, Duration)} does, for several appends under one timeout. One query settles all
+     * that the child has already applied.
+     *
+     * @param child the name of a declared child
+     * @param appends the results of the appends
+     * @param timeout the maximum time to wait for all appends together
+     * @return {@link Applied#APPLIED} if each append is applied or {@linkplain Applied#FILTERED filtered}, also for an empty list.
+     *     Otherwise the result of the last append that is neither. Never {@code FILTERED}
+     * @throws IllegalArgumentException if the child is not declared
+     * @throws ClosedException if the engine is closed
+     * @since 0.13.0
+     */
+    public Applied awaitApplied(String child, List<Appended> appends, Duration timeout) {
+        return new AppliedAwaiter<>(engine)
+                .applied(
+                        Objects.requireNonNull(child, "child"),
+                        List.copyOf(Objects.requireNonNull(appends, "appends")),
+                        Objects.requireNonNull(timeout, "timeout"));
+    }
+
     void requireDeclared(String child) {
         new AppliedAwaiter<>(engine).declared(child);
     }

@@ -36,7 +36,7 @@ public final class Eraser {
         boolean hadTimers = eraseTimers(entity.tenant(), entity) > 0;
         boolean exists = eraseBatch(List.of(entity)).existing() > 0;
         if (exists) {
-            cleanUp(entity.tenant());
+            cleanUp(entity.tenant(), entity);
             LOG.info("erased entity={}", entity);
         }
         return exists || hadTimers;
@@ -59,7 +59,7 @@ public final class Eraser {
             page = erasures().entities(tenant, Optional.of(page.get(examined - 1)), BATCH_SIZE);
         }
         if (done > 0) {
-            cleanUp(tenant);
+            cleanUp(tenant, null);
             LOG.info("erased tenant={} entities={}", tenant, done);
         }
         Progress end = new Progress(tenant, done, done, Duration.ofNanos(platform.nanoTime() - begun), true);
@@ -85,11 +85,12 @@ public final class Eraser {
         return batch;
     }
 
-    private void cleanUp(String tenant) {
+    private void cleanUp(String tenant, @Nullable EntityRef entity) {
+        Duration grace =
+                ErasureMonitor.grace(engine.engineConfig(), engine.services().childRegistry());
         boolean more;
         do {
-            more = ErasureMonitor.clearCauses(
-                    erasures(), engine.engineConfig(), engine.services().childRegistry());
+            more = ErasureMonitor.clearCauses(erasures(), entity, grace);
         } while (more);
         erasures().removeEmptyGroups(tenant);
         engine.changed(); // the node's next survey shows the erasure and the requeue requests

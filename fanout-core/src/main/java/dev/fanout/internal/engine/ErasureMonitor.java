@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.engine;
 
+import dev.fanout.EntityRef;
 import dev.fanout.Settings;
 import dev.fanout.internal.store.Erasures;
 import dev.fanout.internal.store.Storage;
 import dev.fanout.internal.topology.ChildRegistry;
 import dev.fanout.internal.topology.EngineConfig;
 import java.time.Duration;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Follows up on erasures in a node: drops the caches when a survey shows a new erasure, and clears the failure causes
@@ -35,6 +37,8 @@ public final class ErasureMonitor {
     private long known = UNKNOWN;
     private boolean notificationDue;
     private long earliestNotification;
+    private boolean sweepDue;
+    private long noticedAt;
 
     ErasureMonitor(Storage<?> store, Settings settings, Runnable dropEvents, Runnable notifyWorkers) {
         this.store = store;
@@ -44,11 +48,18 @@ public final class ErasureMonitor {
         this.earliestNotification = store.platform().nanoTime();
     }
 
-    /** Clears one batch of failure causes, and returns whether more may remain. */
-    public static boolean clearCauses(Erasures erasures, EngineConfig<?> config, ChildRegistry<?> children) {
+    /** Clears one batch of the failure causes of one entity, or of all for null. Returns whether more may remain. */
+    public static boolean clearCauses(Erasures erasures, @Nullable EntityRef entity, Duration grace) {
+        long changed = entity == null
+                ? erasures.clearCauses(grace, CAUSES_PER_TRANSACTION)
+                : erasures.clearCausesOf(entity, grace, CAUSES_PER_TRANSACTION);
+        return changed >= CAUSES_PER_TRANSACTION;
+    }
+
+    /** Returns for how long after an erasure a delivery can still store a cause that quotes an erased event. */
+    public static Duration grace(EngineConfig<?> config, ChildRegistry<?> children) {
         Duration handler = config.longestTimeout(children.all().stream());
-        Duration grace = GRACE.plus(handler.compareTo(LONGEST_HANDLER) < 0 ? handler : LONGEST_HANDLER);
-        return erasures.clearCauses(grace, CAUSES_PER_TRANSACTION) >= CAUSES_PER_TRANSACTION;
+        return GRACE.plus(handler.compareTo(LONGEST_HANDLER) < 0 ? handler : LONGEST_HANDLER);
     }
 
     /** Takes the number of erasures from a survey. */
@@ -56,6 +67,10 @@ public final class ErasureMonitor {
         if (known != UNKNOWN && erasures != known) {
             dropEvents.run();
             notificationDue = true;
+        }
+        if (erasures > 0 && erasures != known) {
+            sweepDue = true;
+            noticedAt = store.platform().nanoTime();
         }
         known = erasures;
         if (notificationDue && store.platform().nanoTime() - earliestNotification >= 0) {
@@ -68,11 +83,15 @@ public final class ErasureMonitor {
         }
     }
 
-    /** Clears late failure causes. Sends no statement if nothing was ever erased. */
-    void sweep(EngineConfig<?> config, ChildRegistry<?> children) {
-        if (known > 0) {
+    /**
+     * Clears late failure causes, up to and including the first complete run after the grace period. That period begins when this node
+     * notices an erasure, so a node that starts also completes what others have left.
+     */
+    void sweep(Duration grace) {
+        if (sweepDue) {
             store.lifecycle().checkMayErase();
-            clearCauses(store.erasures(), config, children);
+            boolean inGrace = store.platform().nanoTime() - noticedAt < grace.toNanos();
+            sweepDue = clearCauses(store.erasures(), null, grace) || inGrace;
         }
     }
 }

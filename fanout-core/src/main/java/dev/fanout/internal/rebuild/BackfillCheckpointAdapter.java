@@ -164,6 +164,11 @@ final class BackfillCheckpointAdapter<T> implements Cursors<T> {
     }
 
     @Override
+    public List<Long> appliedVersions(Attachment attachment, List<EntityRef> entities) {
+        return cursors.appliedVersions(attachment, entities);
+    }
+
+    @Override
     public Gate gate(Attachment attachment, EntityRef entity) {
         return cursors.gate(attachment, entity);
     }

@@ -439,4 +439,7 @@ public interface Cursors<T> {
      *     gates of an ended attachment no longer describe the child's store
      */
     Gate gate(Layout.Attachment attachment, EntityRef entity);
+
+    /** Returns the version of each entity's {@link #gate}, in the order of the list. Takes one statement. */
+    List<Long> appliedVersions(Layout.Attachment attachment, List<EntityRef> entities);
 }

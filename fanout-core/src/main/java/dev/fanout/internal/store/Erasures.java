@@ -74,6 +74,9 @@ public interface Erasures {
      */
     long clearCauses(Duration grace, int limit);
 
+    /** Acts as {@link #clearCauses}, but need not read or change the rows that name other entities. */
+    long clearCausesOf(EntityRef entity, Duration grace, int limit);
+
     /**
      * Removes the names of a tenant's empty rollup groups. The memory store has no rollups.
      *

@@ -163,6 +163,13 @@ public final class ListedStore {
         }
 
         @Override
+        public List<Long> appliedVersions(Attachment attachment, List<EntityRef> entities) {
+            return entities.stream()
+                    .map(entity -> gate(attachment, entity).version())
+                    .toList();
+        }
+
+        @Override
         public Gate gate(Attachment attachment, EntityRef entity) {
             throw new UnsupportedOperationException();
         }

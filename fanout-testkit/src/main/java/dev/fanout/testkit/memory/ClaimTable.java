@@ -79,8 +79,10 @@ final class ClaimTable {
     private final UndoLog undoLog;
     private final QueueTable queues;
     private final OutcomeTable outcomes;
+    private final ErasureTable erasures;
 
-    ClaimTable(UndoLog undoLog, QueueTable queues, OutcomeTable outcomes) {
+    ClaimTable(UndoLog undoLog, QueueTable queues, OutcomeTable outcomes, ErasureTable erasures) {
+        this.erasures = erasures;
         this.outcomes = outcomes;
         this.undoLog = undoLog;
         this.queues = queues;
@@ -506,7 +508,12 @@ final class ClaimTable {
         });
     }
 
+    /** Stores no cause that may quote an erased event, like the trigger {@code erase_item_cause}. */
     private void put(UnsettledItem entry) {
+        if (entry.item().version() < erasures.version(entry.item().entityNo())
+                && !List.of("", Claims.DEFERRED, LEASE_EXPIRED).contains(entry.cause())) {
+            entry = entry.withCause(Erasures.CAUSE, entry.since());
+        }
         undoLog.put(
                 unsettledItems,
                 new ItemKey(entry.item().instance(), entry.item().no()),

@@ -222,6 +222,13 @@ final class MemoryCursors implements Cursors<MemoryTransaction> {
     }
 
     @Override
+    public List<Long> appliedVersions(Layout.Attachment attachment, List<EntityRef> entities) {
+        return entities.stream()
+                .map(entity -> gate(attachment, entity).version())
+                .toList();
+    }
+
+    @Override
     public Gate gate(Layout.Attachment attachment, EntityRef entity) {
         return nodeConnection.read(() -> database.entities
                 .row(entity)

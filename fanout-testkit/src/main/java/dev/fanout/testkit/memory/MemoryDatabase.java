@@ -66,7 +66,7 @@ public final class MemoryDatabase {
     final RateLimitTable rateLimits = new RateLimitTable(undoLog);
     final TimerTable timers = new TimerTable(undoLog);
     final QueueTable queues = new QueueTable(undoLog);
-    final ClaimTable claims = new ClaimTable(undoLog, queues, outcomes);
+    final ClaimTable claims = new ClaimTable(undoLog, queues, outcomes, erasures);
     final RebuildTable rebuilds = new RebuildTable(undoLog);
     final Map<String, List<MemoryDocumentChanges.ChangeRow>> documentChanges = new HashMap<>();
     final ApplicationTable rows = new ApplicationTable(undoLog);

@@ -146,6 +146,11 @@ final class MemoryErasures implements Erasures {
         });
     }
 
+    @Override
+    public long clearCausesOf(EntityRef entity, Duration grace, int limit) {
+        return clearCauses(grace, limit);
+    }
+
     private long releaseBlocks(int limit) {
         BlockTable blocks = database.queues.blocks;
         List<BlockTable.BlockRow> stale = blocks.rows()

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package com.example.checkout;
 
-import dev.fanout.Appended;
 import dev.fanout.Applied;
 import dev.fanout.Fanout;
 import dev.fanout.spring.boot.CommittedAppends;
@@ -24,11 +23,9 @@ class Checkout {
     long placeAndReturnTotal(String id, long cents) {
         try (var committed = CommittedAppends.collect()) {
             orders.place(id, cents); // a @Transactional method that calls publishEvent
-            for (Appended append : committed.list()) {
-                Applied result = fanout.awaitApplied("totals", append, Duration.ofSeconds(1));
-                if (result != Applied.APPLIED && result != Applied.FILTERED) {
-                    return orders.totalFromOrders(); // the read model lacks the order
-                }
+            Applied result = fanout.awaitApplied("totals", committed.list(), Duration.ofSeconds(1));
+            if (result != Applied.APPLIED) {
+                return orders.totalFromOrders(); // the read model lacks the order
             }
             // Query the values. A JPA entity that this request has already loaded keeps its old state.
             return jdbc.queryForObject("select cents from total", Long.class);

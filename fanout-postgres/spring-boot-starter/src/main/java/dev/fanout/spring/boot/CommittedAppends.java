@@ -11,9 +11,7 @@ import java.util.List;
  * <pre>
  * try (var committed = CommittedAppends.collect()) {
  *     orders.place(cart); // a transactional method that calls publishEvent
- *     for (Appended event : committed.list()) {
- *         Applied result = fanout.awaitApplied("totals", event, Duration.ofSeconds(1));
- *     }
+ *     Applied result = fanout.awaitApplied("totals", committed.list(), Duration.ofSeconds(1));
  * }
  * </pre>
  *

@@ -491,6 +491,19 @@ public final class PostgresCursors implements Cursors<Connection> {
     }
 
     @Override
+    public List<Long> appliedVersions(Attachment attachment, List<EntityRef> entities) {
+        return connectionRunner.autocommit("reading gates", connection -> {
+            try (NamedStatement call = statements.prepare(connection, "cursor/read-applied-versions")) {
+                call.set("attachment", attachment.no())
+                        .setTexts("tenants", entities, EntityRef::tenant)
+                        .setTexts("types", entities, EntityRef::type)
+                        .setTexts("ids", entities, EntityRef::id);
+                return call.results().all(row -> row.getLong(1));
+            }
+        });
+    }
+
+    @Override
     public Gate gate(Attachment attachment, EntityRef entity) {
         return connectionRunner.autocommit("reading a gate", connection -> {
             try (NamedStatement call = statements.prepare(connection, "cursor/read-gate")) {

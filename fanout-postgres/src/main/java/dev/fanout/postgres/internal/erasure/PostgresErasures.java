@@ -94,20 +94,37 @@ public final class PostgresErasures implements Erasures {
     public long clearCauses(Duration grace, int limit) {
         return connectionRunner.transaction("clearing the failure causes of erased events", connection -> {
             try (NamedStatement call = storeContext.prepare(
-                    connection,
-                    "jdbc/begin-engine",
-                    "jdbc/commit-durably",
-                    "erasure/sweep-erased-timers",
-                    "erasure/requeue-erased-items",
-                    "erasure/clear-erased-causes")) {
-                call.add(storeContext.idleTimeout())
-                        .add(EventRowMapper.micros(grace))
-                        .add(EventRowMapper.micros(grace))
-                        .add(EventRowMapper.micros(grace))
-                        .add(limit);
-                return call.results().skip(OPENING_RESULTS + 2).number();
+                    connection, "jdbc/begin-engine", "erasure/sweep-erased-timers", "erasure/find-held-entities")) {
+                call.add(storeContext.idleTimeout()).add(EventRowMapper.micros(grace));
+                return clearCauses(connection, call.results().skip(3).all(row -> row.getLong(1)), true, grace, limit);
             }
         });
+    }
+
+    @Override
+    public long clearCausesOf(EntityRef entity, Duration grace, int limit) {
+        return connectionRunner.transaction("clearing the failure causes of an erased entity", connection -> {
+            try (NamedStatement call = storeContext.prepare(connection, "jdbc/begin-engine", "erasure/find-entity")) {
+                call.add(storeContext.idleTimeout())
+                        .add(entity.tenant())
+                        .add(entity.type())
+                        .add(entity.id());
+                return clearCauses(connection, call.results().skip(2).all(row -> row.getLong(1)), false, grace, limit);
+            }
+        });
+    }
+
+    private long clearCauses(Connection connection, List<Long> entities, boolean sweep, Duration grace, int limit)
+            throws SQLException {
+        try (NamedStatement call = storeContext.prepare(
+                connection, "jdbc/commit-durably", "erasure/requeue-erased-items", "erasure/clear-erased-causes")) {
+            call.add(numbers(entities)).add(EventRowMapper.micros(grace));
+            call.add(numbers(entities))
+                    .add(sweep)
+                    .add(EventRowMapper.micros(grace))
+                    .add(limit);
+            return call.results().skip(2).number();
+        }
     }
 
     @Override

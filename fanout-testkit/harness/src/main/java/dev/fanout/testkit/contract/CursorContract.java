@@ -4,6 +4,7 @@ package dev.fanout.testkit.contract;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.fanout.EntityRef;
 import dev.fanout.internal.store.Attachments.Holding;
 import dev.fanout.internal.store.Cursors.Checkpoint;
 import dev.fanout.internal.store.Cursors.Counts;
@@ -23,6 +24,7 @@ import java.util.Optional;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongUnaryOperator;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -337,7 +339,12 @@ abstract class CursorContract<T> extends StoreFixture<T> {
         assertThat(store.cursors().gate(child("table"), AppendBuilder.asset("a")))
                 .isEqualTo(Gate.OPEN);
         Layout.Attachment before = child("search");
+        List<EntityRef> entities =
+                Stream.of("b", "a", "none", "a").map(AppendBuilder::asset).toList();
+        assertThat(store.cursors().appliedVersions(before, entities)).containsExactly(0L, 1L, 0L, 1L);
+        assertThat(store.cursors().appliedVersions(child("table"), entities)).containsOnly(0L);
         store.attachments().detach("search");
+        assertThat(store.cursors().appliedVersions(before, entities)).containsOnly(0L);
         assertThat(store.cursors().gate(before, AppendBuilder.asset("a")))
                 .as("an ended attachment")
                 .isEqualTo(Gate.OPEN);

@@ -43,6 +43,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.Future;
+import java.util.function.LongSupplier;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
@@ -316,6 +317,15 @@ abstract class ErasureContract<T> extends QueueFixture<T> {
 
     @Test
     void causes_that_are_stored_after_the_erasure_are_cleared_and_parked_entities_released() {
+        assertLateCausesAreCleared(() -> erasures.clearCauses(GRACE, 10));
+    }
+
+    @Test
+    void the_causes_of_a_single_entity_are_cleared_and_the_entity_released() {
+        assertLateCausesAreCleared(() -> erasures.clearCausesOf(A, GRACE, 10));
+    }
+
+    private void assertLateCausesAreCleared(LongSupplier clear) {
         long instanceNo =
                 registerAndEnqueue(InstanceSpec.of("actor"), read(assets(0)).subList(0, 2));
         LogRecord ofA = read(assets(0)).get(0);
@@ -339,7 +349,11 @@ abstract class ErasureContract<T> extends QueueFixture<T> {
                 .failed(List.of(new FailureFacts.Failure(
                         new Failed(child("search").no(), 0, "mail"), FailureFacts.Kind.OTHER, null)));
 
-        assertThat(erasures.clearCauses(GRACE, 10)).isEqualTo(3);
+        assertThat(claims.dead(List.of(instanceNo), 10))
+                .as("before any sweep")
+                .extracting(Dead::cause)
+                .containsExactlyInAnyOrder(Erasures.CAUSE, "mail");
+        assertThat(clear.getAsLong()).isEqualTo(2);
 
         assertThat(store.parked().list(child("search"), 10))
                 .extracting(ParkedEntity::cause)

@@ -356,6 +356,23 @@ class ParkedEntityTest extends FailingScene {
     }
 
     @Test
+    void waiting_for_a_list_reports_a_parked_entity_at_any_place() {
+        start(this::plain);
+        park("e3");
+        Appended first = append("e1");
+        Appended parked = append("e3");
+        Appended last = append("e2");
+        Duration timeout = Duration.ofSeconds(10);
+
+        assertThat(fanout.awaitApplied("search", List.of(parked, first, last), timeout))
+                .isEqualTo(Applied.PARKED);
+        assertThat(fanout.awaitApplied("search", List.of(first, last, parked), timeout))
+                .isEqualTo(Applied.PARKED);
+        assertThat(fanout.awaitApplied("search", List.of(first, last), timeout)).isEqualTo(Applied.APPLIED);
+        assertThat(fanout.awaitApplied("search", List.of(), timeout)).isEqualTo(Applied.APPLIED);
+    }
+
+    @Test
     void a_slow_requeue_of_all_does_not_race_with_parking() {
         start(this::plain);
         for (int i = 0; i < 30; i++) {

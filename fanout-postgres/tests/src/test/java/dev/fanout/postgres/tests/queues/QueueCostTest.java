@@ -5,7 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.zaxxer.hikari.HikariDataSource;
 import dev.fanout.Append;
+import dev.fanout.Appended;
+import dev.fanout.Applied;
 import dev.fanout.ConsumerSpec;
+import dev.fanout.EntityRef;
 import dev.fanout.Fanout;
 import dev.fanout.FanoutBuilder;
 import dev.fanout.Filter;
@@ -89,6 +92,90 @@ class QueueCostTest {
             Cost cost = node.cost(BUFFERS, 1_000);
             permits.release(waiting);
             return cost;
+        }
+    }
+
+    @Test
+    void ten_times_the_requeued_items_cost_at_most_twice_as_much_each() throws Exception {
+        Cost small = requeued(1_000);
+        Cost large = requeued(10_000);
+        assertThat(large.value()).as("%s%n%s", small, large).isLessThanOrEqualTo(small.value() * 2);
+    }
+
+    /** Measures the first 200 items, which have the most others behind them. */
+    private static Cost requeued(int items) throws Exception {
+        try (Node node = new Node(1)) {
+            node.register(0, 1, "order");
+            node.fanout.close();
+            node.insertEntities("dead", items);
+            node.insertDeadItems("dead");
+            node.build();
+            Queue queue = node.fanout.queue("jobs0");
+            assertThat(queue.requeue("i0")).isEqualTo(items);
+            node.resetCounts();
+            for (int i = 0; i < 25; i++) {
+                List<Queue.Item> claimed = queue.claim(8, Duration.ofMinutes(1));
+                assertThat(claimed).hasSize(8);
+                queue.acknowledge(claimed);
+            }
+            return node.cost(BUFFERS, 200);
+        }
+    }
+
+    @Test
+    void other_erasures_parked_entities_and_dead_items_at_most_triple_the_cost_of_an_erasure() throws Exception {
+        try (Node node = new Node(1)) {
+            node.register(0, 1, "order");
+            node.append("order", 15);
+            node.awaitItems(15);
+            node.fanout.close();
+            node.build();
+            node.eraseFive(0);
+            Cost alone = node.eraseFive(5);
+            node.insertEntities("erased", 5_000);
+            node.insertEntities("failed", 5_000);
+            node.insertDeadItems("failed");
+            node.database.execute("""
+                    insert into fanout.erasure (entity_no, version, erased_at, tenant)
+                    select no, 1, now(), tenant from fanout.entity where id like 'erased%';
+                    insert into fanout.parked_entity (attachment, entity_no, partition, attempts, asks, version, cause)
+                    select a.no, e.no, 0, 1, 0, 1, 'refused' from fanout.attachment a, fanout.entity e where e.id like 'failed%';
+                    insert into fanout.timer (due_at, fire_at, entity_version, size, deletes, history_only, tenant, key, entity_type,
+                                              entity_id, streams, event_ids, event_types, payloads, headers)
+                    values ('2999-01-01', '2999-01-01', 0, 0, false, false, 'default', 'k', 'order', 'x', '{}', '{}', '{}', '{}', '{}')""");
+            Cost beside = node.eraseFive(10);
+            assertThat(beside.value()).as("%s%n%s", alone, beside).isLessThanOrEqualTo(alone.value() * 3);
+        }
+    }
+
+    @Test
+    void a_wait_for_a_hundred_applied_appends_takes_at_most_ten_statements() throws Exception {
+        try (Node node = new Node(1);
+                Connection tx = node.pool.getConnection()) {
+            node.register(0, 1, "order");
+            tx.setAutoCommit(false);
+            List<Appended> appends = node.fanout.append(
+                    tx,
+                    IntStream.range(0, 100)
+                            .mapToObj(i -> Append.to("order", "o" + i).eventJson("order", "{}"))
+                            .toList());
+            assertThat(node.fanout.awaitApplied("jobs0", appends, Duration.ZERO))
+                    .isEqualTo(Applied.TIMED_OUT);
+            tx.commit();
+            assertThat(node.fanout.awaitApplied("jobs0", appends, Duration.ofMinutes(1)))
+                    .isEqualTo(Applied.APPLIED);
+            assertThat(node.database.number("select count(*) from fanout.queue_item"))
+                    .isEqualTo(100);
+            node.fanout.close();
+            node.build();
+            node.fanout.awaitApplied("jobs0", appends.get(0), Duration.ofMinutes(1));
+            node.resetCounts();
+
+            assertThat(node.fanout.awaitApplied("jobs0", appends, Duration.ofMinutes(1)))
+                    .isEqualTo(Applied.APPLIED);
+
+            Cost cost = node.cost(STATEMENTS, 1);
+            assertThat(cost.value()).as("%s", cost).isLessThanOrEqualTo(10);
         }
     }
 
@@ -310,6 +397,30 @@ class QueueCostTest {
                     fanout.committed();
                 }
             }
+        }
+
+        /** Inserts entities with one event each, which no stream receives. */
+        void insertEntities(String prefix, int count) {
+            database.execute("select count(fanout.append('default', 'order', '" + prefix
+                    + "' || n, null, null, null, false, false, null,"
+                    + " gen_random_uuid(), 'order', '{}', '{}', false, '{}', '{}', '{}', null, null, false, 1, null, null, null, null, null))"
+                    + " from generate_series(1, " + count + ") n");
+        }
+
+        void insertDeadItems(String prefix) {
+            database.execute(
+                    "insert into fanout.queue_held (instance, no, entity_no, version, enqueued_at, attempts, failures, state, tenant, cause)"
+                            + " select i.no, e.no, e.no, 1, now(), 1, 1, 'DEAD', e.tenant, 'refused'"
+                            + " from fanout.queue_instance i, fanout.entity e where e.id like '" + prefix + "%'");
+        }
+
+        Cost eraseFive(int first) {
+            resetCounts();
+            for (int i = first; i < first + 5; i++) {
+                assertThat(fanout.erase(new EntityRef("default", "order", "o" + i)))
+                        .isTrue();
+            }
+            return cost(BUFFERS, 5);
         }
 
         void awaitItems(int items) {
