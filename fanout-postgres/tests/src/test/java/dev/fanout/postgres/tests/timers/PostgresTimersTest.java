@@ -253,7 +253,7 @@ class PostgresTimersTest extends TimersContract<Connection> {
         Fanout<Connection> fanout = built(orders());
         Instant later = Instant.now().plus(ofHours(1));
         append(fanout, event(ORDER, "placed"));
-        append(fanout, event(OTHER, "placed"));
+        append(fanout, event(new EntityRef("other", "order", "1"), "placed"));
         try (Connection tx = Engines.writer(database.dataSource())) {
             fanout.schedule(tx, "uncommitted", later, event(ORDER, "expired"));
             fanout.erase(ORDER);
@@ -262,7 +262,8 @@ class PostgresTimersTest extends TimersContract<Connection> {
         append(fanout, event(ORDER, "recreated"));
         schedule(fanout, "new", ofHours(1), event(ORDER, "expired"));
 
-        fanout.erase(OTHER); // runs the sweep that a node runs periodically
+        // Erasing a tenant runs the sweep that a node runs periodically.
+        fanout.eraseTenant("other");
 
         assertThat(database.column("select key from fanout.timers")).containsExactly("new");
     }
