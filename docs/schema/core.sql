@@ -259,6 +259,8 @@ create table fanout.parked_entity (
     code_key          bigint,
     PRIMARY KEY (attachment, entity_no)
 );
+CREATE INDEX parked_entity_order ON fanout.parked_entity USING btree (attachment, parked_at, entity_no) WHERE parked_at > '-infinity'::timestamp with time zone;
+CREATE INDEX parked_entity_request ON fanout.parked_entity USING btree (attachment, partition, (wish_up_to = 0), asked_at, entity_no) WHERE wish IS NOT NULL;
 CREATE INDEX parked_entity_wish ON fanout.parked_entity USING btree (attachment, partition, asked_at, entity_no) WHERE wish IS NOT NULL;
 CREATE TRIGGER store_code_key BEFORE INSERT OR UPDATE OF cause ON fanout.parked_entity FOR EACH ROW EXECUTE FUNCTION fanout.store_code_key();
 
