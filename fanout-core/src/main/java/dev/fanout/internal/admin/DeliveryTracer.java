@@ -103,7 +103,7 @@ final class DeliveryTracer {
         OptionalLong backlog = OptionalLong.empty();
         if (!gate.parked() && gate.version() < version) {
             waiting = heldUpstream || isUnpublished(stream);
-            backlog = waiting && !detailed ? backlog : firstInBacklog(stream, child);
+            backlog = waiting && !detailed ? backlog : firstInBacklog(stream, child, gate.version());
             waiting |= backlog.isPresent();
             gate = store.cursors().gate(child, entity);
         }
@@ -181,15 +181,20 @@ final class DeliveryTracer {
                 stream.no(), no -> store.history().unpublished(no).containsKey(routed.entityNo()));
     }
 
-    /** Returns the lowest version that the cursor has yet to pass, or 0 if the backlog is too long to tell. */
-    private OptionalLong firstInBacklog(Layout.Stream stream, Attachment child) {
+    /** Returns the lowest unapplied version that the cursor has yet to pass, or 0 if the backlog is too long to tell. */
+    private OptionalLong firstInBacklog(Layout.Stream stream, Attachment child, long applied) {
         for (int set = layout.reading(child).index(); set < stream.setSizes().size(); set++) {
             int partition = stream.partition(entity, stream.set(set));
             long position = store.cursors().cursor(child, partition).position();
-            History.Ahead ahead =
-                    store.history().ahead(new StreamPartition(stream.no(), partition), position, SEARCH_LIMIT);
-            if (ahead.versions().containsKey(routed.entityNo()) || ahead.next() - position >= SEARCH_LIMIT) {
-                return OptionalLong.of(ahead.versions().getOrDefault(routed.entityNo(), 0L));
+            OptionalLong first = store.history()
+                    .firstAhead(
+                            new StreamPartition(stream.no(), partition),
+                            position,
+                            SEARCH_LIMIT,
+                            routed.entityNo(),
+                            applied);
+            if (first.isPresent()) {
+                return first;
             }
         }
         return OptionalLong.empty();

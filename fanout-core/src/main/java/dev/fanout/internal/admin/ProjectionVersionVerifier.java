@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.admin;
 
-import dev.fanout.Entity;
 import dev.fanout.EntityRef;
 import dev.fanout.Event;
 import dev.fanout.FanoutException;
@@ -11,9 +10,9 @@ import dev.fanout.Verified.Kind;
 import dev.fanout.Verified.Mismatch;
 import dev.fanout.internal.bridge.ManagedStore;
 import dev.fanout.internal.log.WithdrawnEvents;
+import dev.fanout.internal.store.Attachments.EntityVersions;
 import dev.fanout.internal.store.Attachments.Holding;
 import dev.fanout.internal.store.Attachments.Stored;
-import dev.fanout.internal.store.Cursors.Gate;
 import dev.fanout.internal.store.Layout.Attachment;
 import dev.fanout.internal.store.Storage;
 import dev.fanout.internal.store.Withdrawals.Reader;
@@ -21,12 +20,14 @@ import dev.fanout.internal.topology.EventsBeforeAttachment;
 import dev.fanout.internal.upcast.Upcasters;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Function;
 
 /**
  * Compares a derived store with what its child has applied, 1,000 entities at a time. The first phase scans the gates,
@@ -51,6 +52,9 @@ final class ProjectionVersionVerifier {
     private final Attachment child;
     private final boolean isMarked;
     private final Inventory inventory;
+
+    /** The entity types that are known not to be documents. */
+    private final Set<String> ordinaryTypes = new HashSet<>();
 
     ProjectionVersionVerifier(Storage<?> store, Stored child, Inventory inventory) {
         this.store = store;
@@ -127,12 +131,11 @@ final class ProjectionVersionVerifier {
     Verified of(List<EntityRef> sample) throws Exception {
         List<Holding> applied = new ArrayList<>();
         Set<EntityRef> unknown = new HashSet<>();
+        Function<EntityRef, EntityVersions> stored = versions(sample);
         for (EntityRef entity : sample) {
-            long version = gate(entity);
-            if (version > 0) {
-                boolean deleted =
-                        store.log().event(entity, version).map(Event::deleted).orElse(false);
-                applied.add(new Holding(0, entity, version, deleted));
+            EntityVersions versions = stored.apply(entity);
+            if (versions.applied() > 0) {
+                applied.add(new Holding(0, entity, versions.applied(), versions.deleted()));
             } else {
                 unknown.add(entity);
             }
@@ -148,10 +151,17 @@ final class ProjectionVersionVerifier {
         for (Holding one : applied) {
             Optional<Long> version = Optional.ofNullable(held.get(one.entity())).map(Event::versionOf);
             Optional<Kind> kind = version.isPresent() ? kind(version.get(), one) : missing(one);
-            if (kind.isPresent() && gate(one.entity()) == one.version()) {
-                mismatches.add(new Mismatch(kind.get(), one.entity(), version.orElse(0L), one.version()));
-            }
+            kind.ifPresent(
+                    found -> mismatches.add(new Mismatch(found, one.entity(), version.orElse(0L), one.version())));
         }
+        Function<EntityRef, EntityVersions> now =
+                versions(mismatches.stream().map(Mismatch::entity).toList());
+        mismatches.removeIf(one -> {
+            EntityVersions versions = now.apply(one.entity());
+            // An in-flight event reaches the primary first, then the derived store, then the gate.
+            return versions.applied() != one.applied()
+                    || (one.kind() == Kind.AHEAD && one.held() <= versions.current());
+        });
         return mismatches;
     }
 
@@ -164,11 +174,23 @@ final class ProjectionVersionVerifier {
 
     /** A derived store may drop deleted entities. */
     private Optional<Kind> missing(Holding applied) {
-        boolean deleted = applied.deleted()
-                || received(applied.entity(), applied.version())
-                        .filter(Event::deleted)
-                        .isPresent();
-        return deleted ? Optional.empty() : Optional.of(Kind.MISSING);
+        return applied.deleted() || isWithdrawn(applied) ? Optional.empty() : Optional.of(Kind.MISSING);
+    }
+
+    /** Only a document can be withdrawn, so this reads one event for each other entity type. */
+    private boolean isWithdrawn(Holding applied) {
+        String type = applied.entity().type();
+        if (ordinaryTypes.contains(type)) {
+            return false;
+        }
+        WithdrawnEvents withdrawn = new WithdrawnEvents(store);
+        List<Event> stored =
+                store.log().event(applied.entity(), applied.version()).stream().toList();
+        if (store.withdrawals().isEmpty()
+                || stored.stream().anyMatch(event -> !event.erased() && !withdrawn.isDocument(event))) {
+            ordinaryTypes.add(type);
+        }
+        return withdrawn.of(Reader.of(child), stored).stream().anyMatch(Event::deleted);
     }
 
     /** Reads an event as the child has received it. */
@@ -177,23 +199,18 @@ final class ProjectionVersionVerifier {
         return new WithdrawnEvents(store).of(Reader.of(child), stored).stream().findFirst();
     }
 
-    private Optional<Kind> kind(long held, Holding applied) throws Exception {
-        if (held < applied.version()) {
-            return Optional.of(Kind.STALE);
-        }
-        // An in-flight event reaches the primary first, then the derived store, then the gate.
-        boolean isAhead = held > applied.version() && held > version(applied.entity());
-        return isAhead ? Optional.of(Kind.AHEAD) : Optional.empty();
+    private static Optional<Kind> kind(long held, Holding applied) {
+        return held == applied.version()
+                ? Optional.empty()
+                : Optional.of(held < applied.version() ? Kind.STALE : Kind.AHEAD);
     }
 
-    private List<Mismatch> excess(List<EntityRef> there) throws Exception {
-        List<Mismatch> mismatches = new ArrayList<>();
-        for (EntityRef entity : there) {
-            if (version(entity) == 0) {
-                mismatches.add(new Mismatch(Kind.EXCESS, entity, 0, 0));
-            }
-        }
-        return mismatches;
+    private List<Mismatch> excess(List<EntityRef> there) {
+        Function<EntityRef, EntityVersions> stored = versions(there);
+        return there.stream()
+                .filter(entity -> stored.apply(entity).current() == 0)
+                .map(entity -> new Mismatch(Kind.EXCESS, entity, 0, 0))
+                .toList();
     }
 
     /** Removes an excess or newer entry first, because the derived store would reject an older version. */
@@ -206,23 +223,21 @@ final class ProjectionVersionVerifier {
         if (mismatch.kind() == Kind.EXCESS || mismatch.kind() == Kind.AHEAD) {
             inventory.remove(entity);
         }
-        Optional<Event> last = received(entity, gate(entity)).map(upcasters::upcast);
+        Optional<Event> last =
+                received(entity, store.cursors().gate(child, entity).version()).map(upcasters::upcast);
         if (last.isPresent()) {
             int incarnation = store.leases().survey().incarnation().no();
             inventory.reapply(last.get().in(incarnation));
         }
     }
 
-    private long gate(EntityRef entity) {
-        Gate gate = store.cursors().gate(child, entity);
-        return gate.version();
-    }
-
-    private long version(EntityRef entity) throws Exception {
-        return find(store, entity).map(Entity::version).orElse(0L);
-    }
-
-    private static <T> Optional<Entity> find(Storage<T> store, EntityRef entity) throws Exception {
-        return store.appends().inTransaction(tx -> store.appends().find(tx, entity));
+    /** Reads the versions with one statement per page. */
+    private Function<EntityRef, EntityVersions> versions(List<EntityRef> entities) {
+        Map<EntityRef, EntityVersions> found = new HashMap<>();
+        for (int from = 0; from < entities.size(); from += PAGE_SIZE) {
+            found.putAll(store.attachments()
+                    .versions(child, entities.subList(from, Math.min(entities.size(), from + PAGE_SIZE))));
+        }
+        return entity -> found.getOrDefault(entity, EntityVersions.NONE);
     }
 }

@@ -12,7 +12,8 @@ import dev.fanout.internal.store.Parked.Action;
 import dev.fanout.internal.store.Parked.Request;
 import java.util.ArrayDeque;
 import java.util.Deque;
-import java.util.Optional;
+import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -80,13 +81,14 @@ final class StoredAttempts {
         }
     }
 
-    /** Reads the count of a request's entity. */
-    Optional<Count> read(Request request) {
+    /** Reads the counts of the requests' entities, by entity number. */
+    Map<Long, Count> read(List<Request> requests) {
         // A discard can stop short of the failed event, which then MUST keep its count.
-        if (request.wish() != Action.REQUEUE && !limit.isDeclared()) {
-            return Optional.empty();
-        }
-        return store.count(partition.attachment(), request.entityNo());
+        List<Long> entities = requests.stream()
+                .filter(request -> request.wish() == Action.REQUEUE || limit.isDeclared())
+                .map(Request::entityNo)
+                .toList();
+        return entities.isEmpty() ? Map.of() : store.counts(partition.attachment(), entities);
     }
 
     /** Gives a slot its event's history. The fallback gets no erased event, because the handler must delete that entity's data. */

@@ -65,6 +65,21 @@ public interface Attachments {
     List<Holding> holdings(Layout.Attachment attachment, long after, int limit);
 
     /**
+     * An entity's version, and how far a child has applied it.
+     *
+     * @param applied the highest applied version; 0 if there is none, or the attachment has ended
+     * @param deleted whether the applied event is a tombstone
+     */
+    record EntityVersions(long current, long applied, boolean deleted) {
+
+        /** The versions of an entity that does not exist. */
+        public static final EntityVersions NONE = new EntityVersions(0, 0, false);
+    }
+
+    /** Reads the versions of those of some entities that exist, in one statement. */
+    Map<EntityRef, EntityVersions> versions(Layout.Attachment attachment, List<EntityRef> entities);
+
+    /**
      * Attaches a new or detached child under a new attachment number and the given epoch. Each partition starts at the
      * end or the beginning of its log, as read by a single statement. First applies a declared rename. If the child is
      * attached as another kind of projection, only its kind changes.

@@ -3,8 +3,8 @@ package dev.fanout.internal.store;
 
 import dev.fanout.internal.store.Layout.Attachment;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,8 +31,8 @@ public interface EventAttempts {
             String cause,
             Duration undecidedFor) {}
 
-    /** Reads a parked entity's count; empty if it is not parked. */
-    Optional<Count> count(Attachment attachment, long entityNo);
+    /** Reads the counts of those of some entities that are parked, by entity number. */
+    Map<Long, Count> counts(Attachment attachment, List<Long> entities);
 
     /**
      * Ends the attempts of the events that have reached a limit, or that have a count and are not retryable. It ignores an event whose

@@ -15,6 +15,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 
 /**
@@ -323,6 +324,14 @@ public interface History {
      * @return the entities found and the position to continue from
      */
     Ahead ahead(StreamPartition partition, long from, int limit);
+
+    /**
+     * Searches the records of {@link #ahead} for one entity, without reading the events of others.
+     *
+     * @param after the version to start after
+     * @return the first version found; otherwise 0 if the log has {@code limit} positions or more from there on, or else empty
+     */
+    OptionalLong firstAhead(StreamPartition partition, long from, int limit, long entityNo, long after);
 
     /**
      * Reads which entities have unpublished events for a stream in the outbox. MUST exclude outbox rows for other

@@ -60,6 +60,17 @@ public interface Parked {
     List<LogRecord> events(Layout.Attachment attachment, long entityNo, int limit, long bytes);
 
     /**
+     * Reads the {@link #events} of several entities in one statement. The limits apply to each entity. Unlike that method, it
+     * returns nothing for an entity whose first event exceeds {@code bytes}, so that the size of the result is bounded.
+     *
+     * @return the events, each entity's in version order
+     */
+    List<LogRecord> firstEvents(Layout.Attachment attachment, List<Long> entities, int limit, long bytes);
+
+    /** Returns those of some entities for which {@link #events} finds nothing, in one statement. */
+    List<Long> withoutEvents(Layout.Attachment attachment, List<Long> entities);
+
+    /**
      * Reads the parked events of an entity below a version, newest first.
      *
      * @param attachment the child's attachment

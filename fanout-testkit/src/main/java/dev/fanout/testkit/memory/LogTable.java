@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.function.IntPredicate;
 import java.util.function.Predicate;
@@ -170,6 +171,16 @@ final class LogTable {
         List<LogRow> rows = from(at, position).stream().limit(limit).toList();
         long next = rows.isEmpty() ? position : rows.get(rows.size() - 1).position() + 1;
         return new Ahead(EventRow.lowest(rows.stream().map(LogRow::event)), next);
+    }
+
+    OptionalLong firstAhead(StreamPartition at, long position, int limit, long entityNo, long after) {
+        OptionalLong found = from(at, position).stream()
+                .limit(limit)
+                .map(LogRow::event)
+                .filter(event -> event.entityNo() == entityNo && event.version() > after)
+                .mapToLong(EventRow::version)
+                .findFirst();
+        return found.isPresent() || from(at, position + limit - 1).isEmpty() ? found : OptionalLong.of(0);
     }
 
     Optional<LogRow> at(int stream, int partition, long position) {

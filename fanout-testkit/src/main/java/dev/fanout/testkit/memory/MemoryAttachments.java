@@ -185,6 +185,27 @@ final class MemoryAttachments implements Attachments, FilterHistories {
     }
 
     @Override
+    public Map<EntityRef, EntityVersions> versions(Attachment attachment, List<EntityRef> entities) {
+        return nodeConnection.read(() -> {
+            Map<EntityRef, EntityVersions> versions = new HashMap<>();
+            for (EntityRef entity : entities) {
+                database.entities.row(entity).ifPresent(row -> {
+                    long applied = database.layout.attached(attachment)
+                            ? database.cursors.gate(attachment, row.no()).orElse(0)
+                            : 0;
+                    versions.put(
+                            entity,
+                            new EntityVersions(
+                                    row.version(),
+                                    applied,
+                                    holding(row.no(), applied).deleted()));
+                });
+            }
+            return versions;
+        });
+    }
+
+    @Override
     public boolean attach(Declaration.Child child) {
         return nodeConnection.write(() -> {
             renameIfDue(child);

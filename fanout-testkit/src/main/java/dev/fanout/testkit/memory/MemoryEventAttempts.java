@@ -4,16 +4,25 @@ package dev.fanout.testkit.memory;
 import dev.fanout.internal.store.AttemptLimit;
 import dev.fanout.internal.store.EventAttempts;
 import dev.fanout.internal.store.Layout.Attachment;
+import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** Reads and ends the attempts that {@link ParkedTable} counts. */
 record MemoryEventAttempts(MemoryDatabase database, NodeConnection connection) implements EventAttempts {
 
     @Override
-    public Optional<Count> count(Attachment attachment, long entityNo) {
-        return connection.read(() -> database.parked.attempts(attachment, entityNo, database.clock.instant()));
+    public Map<Long, Count> counts(Attachment attachment, List<Long> entities) {
+        return connection.read(() -> {
+            Map<Long, Count> counts = new HashMap<>();
+            for (long entity : entities) {
+                database.parked
+                        .attempts(attachment, entity, database.clock.instant())
+                        .ifPresent(count -> counts.put(entity, count));
+            }
+            return counts;
+        });
     }
 
     @Override

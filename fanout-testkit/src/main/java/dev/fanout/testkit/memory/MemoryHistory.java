@@ -28,6 +28,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -507,6 +508,11 @@ final class MemoryHistory extends MemoryHistoryPolicies {
     @Override
     public Ahead ahead(StreamPartition partition, long from, int limit) {
         return nodeConnection.read(() -> database.log.ahead(partition, from, limit));
+    }
+
+    @Override
+    public OptionalLong firstAhead(StreamPartition partition, long from, int limit, long entityNo, long after) {
+        return nodeConnection.read(() -> database.log.firstAhead(partition, from, limit, entityNo, after));
     }
 
     @Override

@@ -48,6 +48,22 @@ final class MemoryParked implements Parked {
     }
 
     @Override
+    public List<LogRecord> firstEvents(Layout.Attachment attachment, List<Long> entities, int limit, long bytes) {
+        return nodeConnection.read(() -> entities.stream()
+                .flatMap(entity -> LogTable.upTo(database.parked.events(attachment, entity), limit, bytes).stream())
+                .filter(row -> row.event().size() <= bytes)
+                .map(row -> row.record(storeConfig.codec()))
+                .toList());
+    }
+
+    @Override
+    public List<Long> withoutEvents(Layout.Attachment attachment, List<Long> entities) {
+        return nodeConnection.read(() -> entities.stream()
+                .filter(entity -> database.parked.events(attachment, entity).isEmpty())
+                .toList());
+    }
+
+    @Override
     public List<LogRecord> eventsBefore(
             Layout.Attachment attachment, long entityNo, long version, int limit, long bytes) {
         return events(attachment, entityNo, Integer.MAX_VALUE, Long.MAX_VALUE).stream()

@@ -7,9 +7,9 @@ import dev.fanout.internal.store.Layout.Attachment;
 import dev.fanout.jdbc.internal.NamedStatement;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -17,21 +17,25 @@ import org.jspecify.annotations.Nullable;
 public record PostgresEventAttempts(StoreContext context) implements EventAttempts {
 
     @Override
-    public Optional<Count> count(Attachment attachment, long entityNo) {
-        return context.connectionRunner().autocommit("reading a parked event's attempts", connection -> {
-            try (NamedStatement call = context.statements().prepare(connection, "cursor/read-event-attempts")) {
-                call.set("attachment", attachment.no()).set("entity", entityNo);
+    public Map<Long, Count> counts(Attachment attachment, List<Long> entities) {
+        return context.connectionRunner().autocommit("reading the attempts of parked events", connection -> {
+            try (NamedStatement call =
+                    context.statements().prepare(connection, "jdbc/plan-by-index", "cursor/read-event-attempts")) {
+                call.setLongs("entities", entities, Long::longValue).set("attachment", attachment.no());
                 return call
                         .results()
-                        .all(row -> new Count(
-                                row.getLong(1),
-                                row.getInt(2),
-                                row.getString(3),
-                                row.getBoolean(4),
-                                row.getString(5),
-                                Duration.ofMillis(row.getLong(6))))
+                        .skip(1)
+                        .all(row -> Map.entry(
+                                row.getLong(7),
+                                new Count(
+                                        row.getLong(1),
+                                        row.getInt(2),
+                                        row.getString(3),
+                                        row.getBoolean(4),
+                                        row.getString(5),
+                                        Duration.ofMillis(row.getLong(6)))))
                         .stream()
-                        .findFirst();
+                        .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue));
             }
         });
     }

@@ -78,6 +78,31 @@ public final class PostgresParked implements Parked {
     }
 
     @Override
+    public List<LogRecord> firstEvents(Attachment attachment, List<Long> entities, int limit, long bytes) {
+        return connectionRunner.autocommit("reading parked events", connection -> {
+            try (NamedStatement call =
+                    statements.prepare(connection, "jdbc/plan-by-index", "cursor/read-first-parked-events")) {
+                call.setLongs("entities", entities, Long::longValue)
+                        .set("attachment", attachment.no())
+                        .set("limit", limit)
+                        .set("byte_limit", bytes);
+                return readEvents(call.results());
+            }
+        });
+    }
+
+    @Override
+    public List<Long> withoutEvents(Attachment attachment, List<Long> entities) {
+        return connectionRunner.autocommit("finding entities without parked events", connection -> {
+            try (NamedStatement call =
+                    statements.prepare(connection, "jdbc/plan-by-index", "cursor/find-without-parked-events")) {
+                call.setLongs("entities", entities, Long::longValue).set("attachment", attachment.no());
+                return call.results().skip(1).all(row -> row.getLong(1));
+            }
+        });
+    }
+
+    @Override
     public List<LogRecord> eventsBefore(Attachment attachment, long entityNo, long version, int limit, long bytes) {
         return connectionRunner.autocommit("reading parked events", connection -> {
             try (NamedStatement call =
@@ -423,13 +448,13 @@ public final class PostgresParked implements Parked {
     public List<Map.Entry<Position, ParkedEntity>> page(
             Attachment attachment, Optional<String> cause, Position after, int limit) {
         return connectionRunner.autocommit("listing parked entities", connection -> {
-            try (NamedStatement call = statements.prepare(connection, "cursor/page-parked")) {
+            try (NamedStatement call = statements.prepare(connection, "jdbc/plan-by-index", "cursor/page-parked")) {
                 call.set("attachment", attachment.no())
                         .set("cause_key", cause.orElse(null))
                         .set("after_parked_at", after.parkedAt().toString())
                         .set("after_entity", after.entityNo())
                         .set("limit", limit);
-                return call.results().all(PostgresParked::positioned);
+                return call.results().skip(1).all(PostgresParked::positioned);
             }
         });
     }

@@ -32,6 +32,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 
 /** Reads the event history, one page per statement, and stores the progress of rebuilds. */
@@ -333,9 +334,10 @@ public final class PostgresHistoryAndRebuilds extends PostgresHistoryPolicies {
         return connectionRunner.autocommit("reading an entity's streams", connection -> {
             Map<Integer, Long> versions = new HashMap<>();
             long entityNo = 0;
-            try (NamedStatement call = statements.prepare(connection, "rebuild/read-entity-streams")) {
+            try (NamedStatement call =
+                    statements.prepare(connection, "jdbc/plan-by-index", "rebuild/read-entity-streams")) {
                 call.add(entity.tenant()).add(entity.type()).add(entity.id());
-                try (ResultSet row = call.executeQuery()) {
+                try (ResultSet row = call.results().skip(1).rows()) {
                     while (row.next()) {
                         entityNo = row.getLong(1);
                         versions.put(row.getInt(2), row.getLong(3));
@@ -378,6 +380,25 @@ public final class PostgresHistoryAndRebuilds extends PostgresHistoryPolicies {
                 }
             }
             return new Ahead(versions, next);
+        });
+    }
+
+    @Override
+    public OptionalLong firstAhead(StreamPartition partition, long from, int limit, long entityNo, long after) {
+        return connectionRunner.autocommit("searching a backlog for an entity", connection -> {
+            try (NamedStatement call =
+                    statements.prepare(connection, "jdbc/plan-by-index", "rebuild/find-first-ahead")) {
+                call.set("stream", partition.stream())
+                        .set("partition", partition.partition())
+                        .set("from_position", from)
+                        .set("last_position", from + limit - 1)
+                        .set("limit", limit)
+                        .set("entity", entityNo)
+                        .set("after_version", after);
+                return call.results().skip(1).all(row -> row.getLong(1)).stream()
+                        .mapToLong(Long::longValue)
+                        .findFirst();
+            }
         });
     }
 

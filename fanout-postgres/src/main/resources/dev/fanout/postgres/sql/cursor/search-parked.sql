@@ -9,6 +9,7 @@ select b.tenant, b.type, b.id, b.version, e.id, b.cause, b.attempts,
   from (select o.*, t.tenant, t.type, t.id
           from (select :tenant::text as tenant, pg_catalog.lower(:id_part::text) as id, pg_catalog.lower(:cause_part::text) as cause) s
           join ${schema}.parked_entity o on o.attachment = :attachment and (o.parked_at, o.entity_no) > (:after_parked_at::timestamptz, :after_entity)
+           and o.parked_at > '-infinity' -- for parked_entity_order
          cross join lateral (select k.tenant, k.type, k.id from ${schema}.entity k where k.no = o.entity_no limit 1) t
          where s.tenant in ('', t.tenant) and pg_catalog.strpos(pg_catalog.lower(t.id collate "default"), s.id) > 0
            and (s.cause = '' or pg_catalog.strpos(pg_catalog.lower(o.cause), s.cause) > 0)

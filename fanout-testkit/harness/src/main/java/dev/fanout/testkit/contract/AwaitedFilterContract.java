@@ -61,11 +61,11 @@ abstract class AwaitedFilterContract<T> extends QueueFixture<T> {
         attempts.endAttempts(queue, 0, null, new AttemptLimit(1, true));
 
         assertThat(store.parked().requests(queue, 0, 10)).isEmpty();
-        assertThat(attempts.count(queue, record.entityNo()))
-                .contains(new Count(1, 0, null, true, "parked", Duration.ZERO));
+        assertThat(attempts.counts(queue, List.of(record.entityNo())))
+                .containsEntry(record.entityNo(), new Count(1, 0, null, true, "parked", Duration.ZERO));
         park(record, null);
-        assertThat(attempts.count(queue, record.entityNo()))
-                .contains(new Count(1, 1, null, false, "parked", Duration.ZERO));
+        assertThat(attempts.counts(queue, List.of(record.entityNo())))
+                .containsEntry(record.entityNo(), new Count(1, 1, null, false, "parked", Duration.ZERO));
         assertThat(histories().rejections(queue)).isEqualTo(new Rejections(0, 0, 1));
     }
 

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.fanout.ParkedEntity;
+import dev.fanout.internal.store.Attachments.EntityVersions;
 import dev.fanout.internal.store.Causes;
 import dev.fanout.internal.store.Cursors.Blocked;
 import dev.fanout.internal.store.Cursors.Checkpoint;
@@ -70,6 +71,45 @@ abstract class ParkedContract<T> extends StoreFixture<T> {
                 .extracting(LogRecord::position)
                 .containsExactly(0L);
         assertThat(store.parked().eventsBefore(child("search"), a, 1, 2, 1_000)).isEmpty();
+    }
+
+    @Test
+    void the_limits_of_first_events_apply_to_each_entity() {
+        checkpoint(
+                Map.of(),
+                new Parking(
+                        List.of(blocked(a, 1), blocked(b, 1)),
+                        List.of(parkedEvent(0), parkedEvent(1), parkedEvent(2), parkedEvent(3)),
+                        List.of()));
+        List<Long> entities = List.of(a, b, 99L);
+        long size = records.get(0).size();
+
+        assertThat(store.parked().firstEvents(child("search"), entities, 2, 1_000))
+                .extracting(LogRecord::position)
+                .containsExactly(0L, 2L, 1L);
+        assertThat(store.parked().firstEvents(child("search"), entities, 2, size))
+                .extracting(LogRecord::position)
+                .containsExactly(0L, 1L);
+        assertThat(store.parked().firstEvents(child("search"), entities, 2, size - 1))
+                .isEmpty();
+        assertThat(store.parked().withoutEvents(child("search"), entities)).containsExactly(99L);
+        assertThat(store.parked().firstEvents(child("table"), entities, 2, 1_000))
+                .isEmpty();
+    }
+
+    @Test
+    void the_versions_of_entities_are_read_with_their_gates() {
+        checkpoint(Map.of(a, 2L), Parking.NONE);
+
+        assertThat(store.attachments()
+                        .versions(
+                                child("search"),
+                                List.of(AppendBuilder.asset("a"), AppendBuilder.asset("b"), AppendBuilder.asset("c"))))
+                .isEqualTo(Map.of(
+                        AppendBuilder.asset("a"),
+                        new EntityVersions(3, 2, false),
+                        AppendBuilder.asset("b"),
+                        new EntityVersions(1, 0, false)));
     }
 
     @Test
@@ -360,12 +400,13 @@ abstract class ParkedContract<T> extends StoreFixture<T> {
     void the_attempts_of_a_parked_entity_are_those_that_the_list_shows() {
         parkAll();
         Request request = new Request(a, AppendBuilder.asset("a"), Action.REQUEUE, 0, 1);
-        assertThat(store.eventAttempts().count(child("search"), request.entityNo()))
-                .hasValueSatisfying(count -> {
+        assertThat(store.eventAttempts().counts(child("search"), List.of(request.entityNo(), 99L)))
+                .containsOnlyKeys(a)
+                .hasEntrySatisfying(a, count -> {
                     assertThat(count.version()).isEqualTo(listed(0).version());
                     assertThat(count.failures()).isEqualTo(listed(0).attempts());
                 });
-        assertThat(store.eventAttempts().count(child("table"), request.entityNo()))
+        assertThat(store.eventAttempts().counts(child("table"), List.of(request.entityNo())))
                 .isEmpty();
     }
 

@@ -74,6 +74,11 @@ abstract class RebuildContract<T> extends RebuildFixture<T> {
                 .isEmpty();
         assertThat(history.ahead(assets(0), 1, 10)).isEqualTo(new Ahead(Map.of(one, 2L), 3));
         assertThat(history.ahead(assets(0), 1, 1)).isEqualTo(new Ahead(Map.of(one, 2L), 2));
+        assertThat(history.firstAhead(assets(0), 0, 10, one, 0)).hasValue(1);
+        assertThat(history.firstAhead(assets(0), 0, 10, one, 1)).hasValue(2);
+        assertThat(history.firstAhead(assets(0), 1, 1, one, 0)).hasValue(2);
+        assertThat(history.firstAhead(assets(0), 0, 3, two.no(), 0)).hasValue(0);
+        assertThat(history.firstAhead(assets(0), 0, 4, two.no(), 0)).isEmpty();
         assertThat(history.ahead(assets(0), 3, 10)).isEqualTo(new Ahead(Map.of(), 3));
         assertThat(history.ahead(assets(1), 0, 10)).isEqualTo(new Ahead(Map.of(), 0));
     }

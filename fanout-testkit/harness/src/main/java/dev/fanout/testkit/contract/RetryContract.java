@@ -180,7 +180,8 @@ abstract class RetryContract<T> extends QueueFixture<T> {
     }
 
     private Optional<EventAttempts.Count> attempts(String id) {
-        return store.eventAttempts().count(queue, records(id).get(0).entityNo());
+        return store.eventAttempts().counts(queue, List.of(records(id).get(0).entityNo())).values().stream()
+                .findFirst();
     }
 
     @Test
