@@ -250,8 +250,8 @@ enum BrokenEngine {
     ATTEMPTS_FORGOTTEN_AT_TAKEOVER(
             "a partition's new owner forgets how often an event has failed",
             "dev.fanout.internal.cursor.StoredAttempts",
-            "store.count(partition.attachment(), request.entityNo())",
-            "store.count(partition.attachment(), request.entityNo()).filter(stored -> hasParked)"),
+            "return entities.isEmpty() ?",
+            "return entities.isEmpty() || !hasParked ?"),
     ITEM_FAILURE_HIDDEN(
             "a consumer does not store a failure that it does not count",
             "dev.fanout.internal.consumer.OutcomeRecorder",
