@@ -885,11 +885,13 @@ abstract class MaxAttemptsScenarios<T> extends MaxAttemptsFixture<T> {
                     store.leases().survey().layout().attachments().get(0);
             long entity = store.parked().requests(attachment, 0, 1).get(0).entityNo();
             EventAttempts counts = store.eventAttempts();
-            assertThat(counts.count(attachment, entity).orElseThrow().summary()).contains("Lovelace");
+            assertThat(counts.counts(attachment, List.of(entity)).get(entity).summary())
+                    .contains("Lovelace");
 
             assertThat(operator.erase(order("7"))).isTrue();
 
-            assertThat(counts.count(attachment, entity).orElseThrow().summary()).isNull();
+            assertThat(counts.counts(attachment, List.of(entity)).get(entity).summary())
+                    .isNull();
         }
         fallbacks.clear();
         fixFallback();
