@@ -33,6 +33,7 @@ public final class Benchmarks {
             new QueueFigure(),
             new JobsFigure(),
             new DepthFigure(),
+            new RecoveryFigure(),
             new RollupFigure(),
             new RebuildFigure(),
             new InclusionFigure(),

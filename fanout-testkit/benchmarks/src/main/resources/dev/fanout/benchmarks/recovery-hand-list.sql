@@ -1,0 +1,2 @@
+-- Reads all jobs.
+select id, version, payload from failed order by id

@@ -1,0 +1,2 @@
+-- Reads one job.
+select version, payload from failed where id = 7
