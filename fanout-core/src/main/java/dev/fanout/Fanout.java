@@ -412,15 +412,17 @@ public final class Fanout<T> implements AutoCloseable {
      * that the child has already applied.
      *
      * @param child the name of a declared child
-     * @param appends the results of the appends
      * @param timeout the maximum time to wait for all appends together
+     * @param appends the results of the appends
      * @return {@link Applied#APPLIED} if each append is applied or {@linkplain Applied#FILTERED filtered}, also for an empty list.
      *     Otherwise the result of the last append that is neither. Never {@code FILTERED}
      * @throws IllegalArgumentException if the child is not declared
      * @throws ClosedException if the engine is closed
      * @since 0.13.0
      */
-    public Applied awaitApplied(String child, List<Appended> appends, Duration timeout) {
+    public Applied awaitApplied(String child, Duration timeout, List<Appended> appends) {
+        // The list comes last. In second place, it would make awaitApplied(child, inTransaction(..), timeout)
+        // ambiguous.
         return new AppliedAwaiter<>(engine)
                 .applied(
                         Objects.requireNonNull(child, "child"),

@@ -74,7 +74,7 @@ final class Incident implements AutoCloseable {
         meter.measure("drain", appended.size(), () -> apply(appended.size(), fanout::start));
         List<Appended> request = appended.subList(0, Math.min(size, APPENDS_PER_TRANSACTION));
         fanout.awaitApplied(CHILD, appended.get(appended.size() - 1), Duration.ofMinutes(1));
-        meter.measure("await", 1, () -> fanout.awaitApplied(CHILD, request, Duration.ofMinutes(1)));
+        meter.measure("await", 1, () -> fanout.awaitApplied(CHILD, Duration.ofMinutes(1), request));
         meter.measure("verify", size, this::verify);
         meter.measure("trace", CALLS, () -> each(0, this::trace));
         meter.measure("erase", CALLS, () -> each(size, id -> fanout.erase(order(id))));

@@ -23,7 +23,7 @@ class Checkout {
     long placeAndReturnTotal(String id, long cents) {
         try (var committed = CommittedAppends.collect()) {
             orders.place(id, cents); // a @Transactional method that calls publishEvent
-            Applied result = fanout.awaitApplied("totals", committed.list(), Duration.ofSeconds(1));
+            Applied result = fanout.awaitApplied("totals", Duration.ofSeconds(1), committed.list());
             if (result != Applied.APPLIED) {
                 return orders.totalFromOrders(); // the read model lacks the order
             }

@@ -11,7 +11,7 @@ import java.util.List;
  * <pre>
  * try (var committed = CommittedAppends.collect()) {
  *     orders.place(cart); // a transactional method that calls publishEvent
- *     Applied result = fanout.awaitApplied("totals", committed.list(), Duration.ofSeconds(1));
+ *     Applied result = fanout.awaitApplied("totals", Duration.ofSeconds(1), committed.list());
  * }
  * </pre>
  *

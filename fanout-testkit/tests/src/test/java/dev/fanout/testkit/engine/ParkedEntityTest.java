@@ -364,12 +364,12 @@ class ParkedEntityTest extends FailingScene {
         Appended last = append("e2");
         Duration timeout = Duration.ofSeconds(10);
 
-        assertThat(fanout.awaitApplied("search", List.of(parked, first, last), timeout))
+        assertThat(fanout.awaitApplied("search", timeout, List.of(parked, first, last)))
                 .isEqualTo(Applied.PARKED);
-        assertThat(fanout.awaitApplied("search", List.of(first, last, parked), timeout))
+        assertThat(fanout.awaitApplied("search", timeout, List.of(first, last, parked)))
                 .isEqualTo(Applied.PARKED);
-        assertThat(fanout.awaitApplied("search", List.of(first, last), timeout)).isEqualTo(Applied.APPLIED);
-        assertThat(fanout.awaitApplied("search", List.of(), timeout)).isEqualTo(Applied.APPLIED);
+        assertThat(fanout.awaitApplied("search", timeout, List.of(first, last))).isEqualTo(Applied.APPLIED);
+        assertThat(fanout.awaitApplied("search", timeout, List.of())).isEqualTo(Applied.APPLIED);
     }
 
     @Test

@@ -313,7 +313,7 @@ class RefusalTest {
             assertThatIllegalArgumentException()
                     .isThrownBy(() -> fanout.children().parked("c", -1))
                     .withMessageContaining("limit -1");
-            assertNamed("appended", () -> fanout.awaitApplied("c", (Appended) null, Duration.ZERO));
+            assertNamed("appended", () -> fanout.awaitApplied("c", null, Duration.ZERO));
             assertNamed(
                     "the spec of child c returned null",
                     () -> Fanout.builder(MemoryStore.create()).child("c", c -> null));

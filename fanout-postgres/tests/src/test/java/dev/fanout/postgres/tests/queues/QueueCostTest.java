@@ -159,10 +159,10 @@ class QueueCostTest {
                     IntStream.range(0, 100)
                             .mapToObj(i -> Append.to("order", "o" + i).eventJson("order", "{}"))
                             .toList());
-            assertThat(node.fanout.awaitApplied("jobs0", appends, Duration.ZERO))
+            assertThat(node.fanout.awaitApplied("jobs0", Duration.ZERO, appends))
                     .isEqualTo(Applied.TIMED_OUT);
             tx.commit();
-            assertThat(node.fanout.awaitApplied("jobs0", appends, Duration.ofMinutes(1)))
+            assertThat(node.fanout.awaitApplied("jobs0", Duration.ofMinutes(1), appends))
                     .isEqualTo(Applied.APPLIED);
             assertThat(node.database.number("select count(*) from fanout.queue_item"))
                     .isEqualTo(100);
@@ -171,7 +171,7 @@ class QueueCostTest {
             node.fanout.awaitApplied("jobs0", appends.get(0), Duration.ofMinutes(1));
             node.resetCounts();
 
-            assertThat(node.fanout.awaitApplied("jobs0", appends, Duration.ofMinutes(1)))
+            assertThat(node.fanout.awaitApplied("jobs0", Duration.ofMinutes(1), appends))
                     .isEqualTo(Applied.APPLIED);
 
             Cost cost = node.cost(STATEMENTS, 1);
