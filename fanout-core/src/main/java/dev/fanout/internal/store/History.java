@@ -394,6 +394,7 @@ public interface History {
     /**
      * Examines a batch of events in insertion order, and prunes the old ones like {@link #prune}. It also keeps the
      * events of the needed streams, and never removes a version while an earlier one of the same entity remains.
+     * The batch may end before the oldest event that is in a log.
      *
      * @param lease the retention lease
      * @param before the cutoff for the time at which an event occurred

@@ -1,8 +1,9 @@
 -- Examines one batch of the history, deletes the expired events that nothing needs, and records that the history of their streams is
 -- incomplete. It protects the same events as prune-history.sql, and also those of the given streams.
 -- Parameters: 1 cutoff time (microseconds) · 2 streams whose history is needed (integer[]) · 3 seq to start after · 4 events to examine
--- Reads: event by a range of its primary key. If an expired event has a successor: all of the tables in pruning-guards.sql, but
---   log and outbox only if such an event is not kept individually · Writes: event, event_outcome, timer, pruned, pruned_type · Locks: those rows
+-- Reads: log, the first 1,024 records of each partition; event by a range of its primary key, up to the first of their events.
+--   If an expired event has a successor: all of the tables in pruning-guards.sql, but log and outbox only if such an event is not
+--   kept individually · Writes: event, event_outcome, timer, pruned, pruned_type · Locks: those rows
 -- Returns how many were removed, the seq to continue after, whether more expired events may follow, and the needed streams that have
 --   expired events in this batch.
 -- MUST be one statement: in a single snapshot, a committed event is in the outbox, in the log, or has left both. The scan stops at the
@@ -13,10 +14,18 @@
 with recursive given as materialized (
     select timestamptz 'epoch' + ?::bigint * interval '1 microsecond' as cutoff, ?::integer[] as needed,
            ?::bigint as after_seq, ?::integer as size
+), held as materialized (
+    -- Nothing from here on can be removed, because this is never below oldest. A scan that waits for a held log therefore
+    -- examines nothing, and does not read the whole log in each pass.
+    select coalesce(min(l.event_seq), 9223372036854775807) as seq
+      from head h
+     cross join lateral (select g.event_seq from ${schema}.log g
+                          where g.stream = h.stream and g.partition = h.partition order by g.position limit 1024) l
+     where l.event_seq not in (select k.event_seq from head k)
 ), examined as materialized (
     select v.seq, v.entity_no, v.version, v.streams, v.occurred_at < (select g.cutoff from given g) as expired
       from ${schema}.event v
-     where v.seq > (select g.after_seq from given g)
+     where v.seq > (select g.after_seq from given g) and v.seq < (select h.seq from held h)
      order by v.seq limit (select g.size from given g)
 ), superseded as materialized (
     select v.* from examined v
