@@ -1,0 +1,115 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.tutorial;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.example.support.Applications;
+import dev.fanout.Fanout;
+import dev.fanout.cli.InProcessCli;
+import dev.fanout.documents.DocumentStream;
+import dev.fanout.documents.Documents;
+import dev.fanout.postgres.PostgresStore;
+import dev.fanout.spring.boot.internal.FanoutProperties;
+import dev.fanout.spring.boot.internal.UnknownProperties;
+import dev.fanout.spring.boot.internal.console.ConsoleProperties;
+import dev.fanout.testkit.FanoutTest;
+import dev.fanout.testkit.TestDatabase;
+import java.io.IOException;
+import java.io.StringReader;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Properties;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.springframework.boot.context.properties.bind.BindHandler;
+import org.springframework.boot.context.properties.bind.Bindable;
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.boot.context.properties.bind.handler.NoUnboundElementsBindHandler;
+import org.springframework.boot.context.properties.source.ConfigurationPropertySources;
+import org.springframework.core.env.PropertiesPropertySource;
+import org.springframework.core.env.StandardEnvironment;
+
+/** Checks the commands, properties and queries that are too short for an application of their own. */
+@Tag("long")
+@FanoutTest
+class ShortExamplesTest {
+
+    @Test
+    void the_command_line_accepts_every_command() throws IOException {
+        assertThat(blocks("sh").stream().flatMap(String::lines).filter(line -> line.startsWith("fanout ")))
+                .hasSizeGreaterThan(15)
+                .allSatisfy(line ->
+                        InProcessCli.parse(line.replaceAll("^fanout | > .*", "").split(" ", -1)));
+    }
+
+    @Test
+    void the_starter_binds_every_property() throws IOException {
+        assertThat(blocks("properties")).hasSizeGreaterThan(30).allSatisfy(block -> {
+            var properties = new Properties();
+            properties.load(new StringReader(block));
+            var environment = new StandardEnvironment();
+            environment.getPropertySources().addFirst(new PropertiesPropertySource("manual", properties));
+            ConfigurationPropertySources.attach(environment);
+
+            UnknownProperties.reject(environment);
+            Binder binder = Binder.get(environment);
+            binder.bindOrCreate("fanout", FanoutProperties.class);
+            binder.bindOrCreate(
+                    "fanout.console",
+                    Bindable.of(ConsoleProperties.class),
+                    new NoUnboundElementsBindHandler(BindHandler.DEFAULT));
+        });
+    }
+
+    @Test
+    void the_queries_run(TestDatabase database) throws IOException {
+        database.execute("create table product (id int primary key, name text)");
+        var builder = Fanout.builder(PostgresStore.of(database.pool(4)));
+        DocumentStream products = Documents.of("product")
+                .query("select id, name from product")
+                .installTriggers()
+                .declare(builder);
+        try (var fanout = builder.build()) {
+            products.open(fanout);
+            fanout.start();
+            await().atMost(Applications.PATIENCE)
+                    .until(() -> database.number("select count(*) from fanout.document_status where backfilled") == 1);
+        }
+
+        for (String page : List.of("aggregates.md", "document-operations.md", "operations.md")) {
+            database.execute(Applications.block("reference/" + page, "sql"));
+        }
+        assertThat(database.column("select reason from fanout.document_refreshes"))
+                .contains("request");
+
+        List<String> versions = texts("../reference/upgrading.md", "sql");
+        long required = database.number(versions.get(0));
+        assertThat(Files.readString(Path.of("../../reference/upgrading.md")))
+                .contains("This release requires version " + required + ",");
+        assertThat(database.number(versions.get(1))).isGreaterThanOrEqualTo(required);
+    }
+
+    /** Returns the blocks of a language in the guide, the reference and the recipes. */
+    private static List<String> blocks(String language) throws IOException {
+        List<String> blocks = new ArrayList<>();
+        for (String folder : List.of("guide", "reference", "recipes")) {
+            try (Stream<Path> pages = Files.list(Path.of("..", "..", folder))) {
+                for (Path page : pages.toList()) {
+                    blocks.addAll(texts("../" + folder + "/" + page.getFileName(), language));
+                }
+            }
+        }
+        return blocks;
+    }
+
+    private static List<String> texts(String page, String language) throws IOException {
+        return Block.of(page).stream()
+                .filter(block -> block.language().equals(language))
+                .map(Block::text)
+                .toList();
+    }
+}
