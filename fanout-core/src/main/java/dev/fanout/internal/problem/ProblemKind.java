@@ -56,7 +56,7 @@ public enum ProblemKind {
             a value too long for its column or an optimistic-lock conflict.
             The gauge `fanout_store_down` counts this kind too.
             Remedy: Fix the handler or filter. fanout retries, and may park the event. A join holds its partition instead,
-            until the event succeeds or you give it up. If a line [precedes its order](failures.md#keep-a-strict-order),
+            until the event succeeds or you give it up. If a line [precedes its order](failures.md#a-read-model-in-postgresql),
             let the handler insert the missing row."""),
     STUCK(Rule.ERROR, """
             The lag does not fall, because the handler hangs or is too slow. The cause names a recent failure, if any.
@@ -86,12 +86,12 @@ public enum ProblemKind {
     ORDER_NOT_STRICT(Rule.WARNING, """
             Events can pass each other despite a [strict order](failures.md#keep-a-strict-order), because a stream was
             repartitioned, or an entity was parked without the option.
-            Remedy: Return to one partition, or requeue the parked events. Then rebuild the child."""),
+            Remedy: Return to one partition, or requeue the parked events. Then rebuild the handler."""),
     ORDER_BROKEN(Rule.WARNING, """
             A read model that joins entities may be wrong, because an event [passed one of another entity
             type](failures.md#a-read-model-in-postgresql), or a repartition gave up a strict order. The cause names the
             first such event. The subject is `CHILD`, or `CHILD@N` for a later generation.
-            Remedy: Fix the failure, and rebuild the child. Declare `joins(true)` to make other tenants' failures hold too,
+            Remedy: Fix the failure, and rebuild the handler. Declare `joins(true)` to make other tenants' failures hold too,
             `strictOrder` to let no event pass, or `joins(false)` if the child joins nothing."""),
     RETENTION_NEAR(Rule.WARNING, """
             A child or queue that declares `dropBehind` is about to lose an unread event, which has used 80% of the
@@ -140,12 +140,12 @@ public enum ProblemKind {
     DATA_LOST(Rule.ERROR, """
             Tables of fanout were [emptied](operations.md#emptied-tables) outside a test, and delivery has continued
             without their rows.
-            Remedy: Restore the database from a backup. Or rebuild the children, and run `fanout resolve data_lost
+            Remedy: Restore the database from a backup. Or rebuild the handlers, and run `fanout resolve data_lost
             SCHEMA`."""),
     STORE_EMPTIED(Rule.VARIES, """
             The store lacks its data, because it was [emptied, recreated or
             replaced](rebuild.md#detect-an-emptied-store). It is only a warning for a generation before its switch.
-            Remedy: Rebuild the child. Repeat a rebuild that was running."""),
+            Remedy: Rebuild the handler. Repeat a rebuild that was running."""),
     FOREIGN_VERSION(Rule.ERROR, """
             The store ignores new events, because it holds [higher versions from another
             database](rebuild.md#detect-versions-from-another-database), as after a staging reset.
