@@ -50,6 +50,7 @@ END,
 );
 CREATE INDEX queue_instance_active ON fanout.queue_instance USING btree (queue, no) WHERE removed_at IS NULL AND NOT paused;
 CREATE INDEX queue_instance_function ON fanout.queue_instance USING btree (queue, function) WHERE removed_at IS NULL AND function IS NOT NULL;
+CREATE INDEX queue_instance_lost ON fanout.queue_instance USING btree (queue) WHERE lost > 0;
 CREATE INDEX queue_instance_removed ON fanout.queue_instance USING btree (removed_at) WHERE removed_at IS NOT NULL;
 CREATE TRIGGER check_queue_change BEFORE INSERT OR UPDATE OF change ON fanout.queue_instance FOR EACH ROW EXECUTE FUNCTION fanout.check_queue_change();
 CREATE UNIQUE INDEX queue_instance_change ON fanout.queue_instance USING btree (queue, change);
@@ -227,6 +228,7 @@ create table fanout.queue_held (
 CREATE INDEX queue_held_dead ON fanout.queue_held USING btree (instance, held_at, no) WHERE state = 'DEAD'::text;
 CREATE INDEX queue_held_due ON fanout.queue_held USING btree (instance, state, due_at, no) WHERE due_at IS NOT NULL;
 CREATE INDEX queue_held_entity ON fanout.queue_held USING btree (instance, entity_no, no) WHERE state <> 'DEAD'::text;
+CREATE INDEX queue_held_first ON fanout.queue_held USING btree (instance, due_at, no) WHERE state = 'WAITING'::text AND cause IS NULL;
 CREATE INDEX queue_held_flight ON fanout.queue_held USING btree (instance, entity_no, no) WHERE state = 'IN_FLIGHT'::text;
 CREATE INDEX queue_held_holding ON fanout.queue_held USING btree (instance, entity_no, no) WHERE holds_entity;
 CREATE INDEX queue_held_reference ON fanout.queue_held USING btree (entity_no) WHERE tenant IS NOT NULL;
@@ -407,7 +409,7 @@ AS $function$
     select p_item.held_at < now() - p_age and p_item.failures = 0 and p_item.cause <> 'deferred by the handler' and p_item.attempts < 32
 $function$;
 
--- function claim_instance (V39, V50, V64)
+-- function claim_instance (V39, V50, V64, V75)
 -- Claims items of one instance in any state. It replaces claim_line, and follows the same protocol.
 -- p_attempts: the number of failures that make an item dead · p_age: see may_retry_early; null for due items only
 -- p_kind: ANY; FIRST for items without a cause; RETRY for items with a cause, except suspects; SUSPECT for RETRY and one suspect.
@@ -416,6 +418,7 @@ $function$;
 -- transaction that settles items of several instances would deadlock with it.
 -- As in V39, with a probe for each item.
 -- As in V50, and keeps the later items of an entity behind a dead item that holds it back.
+-- As in V64, at a cost that does not depend on the number of retries. OFFSET and the concatenation keep the subqueries as probes.
 CREATE OR REPLACE FUNCTION fanout.claim_instance(p_instance bigint, p_most integer, p_lease interval, p_attempts integer, p_kind text, p_age interval, OUT instance bigint, OUT no bigint, OUT attempt integer, OUT entity_no bigint, OUT version bigint, OUT failures integer, OUT suspect boolean, OUT early interval)
  RETURNS SETOF record
  LANGUAGE plpgsql
@@ -429,6 +432,7 @@ declare
     v_count  integer;
     v_died   bigint[];
     v_far    integer;
+    v_from   timestamptz := '-infinity'; -- no held item of p_kind is due earlier; null if none is due
     v_holds  boolean := false; -- whether a dead item may hold back its entity
 begin
     select i.policy, i.in_flight into v_line from fanout.queue_instance i where i.no = p_instance and i.removed_at is null;
@@ -484,6 +488,11 @@ begin
         v_holds := exists (select from fanout.queue_held h where h.instance = p_instance and h.holds_entity);
     end if;
 
+    if p_kind = 'FIRST' then
+        select min(h.due_at) into v_from from fanout.queue_held h
+         where h.instance = p_instance and h.state = 'WAITING' and h.cause is null and h.due_at <= now();
+    end if;
+
     -- 2. Claim held items by due time. In a FIFO instance, claim only the first item of an entity.
     return query
     with due as materialized (
@@ -491,7 +500,7 @@ begin
           from fanout.queue_held h
          cross join lateral (select p_kind in ('RETRY', 'SUSPECT') and h.cause = 'its lease was over'
                                     and h.failures >= least(2, p_attempts - 1) as suspect) s
-         where h.instance = p_instance and h.state = 'WAITING'
+         where h.instance = p_instance and h.state = 'WAITING' and h.due_at >= v_from
            and h.due_at <= case when p_age is null then now() else 'infinity' end
            and (h.due_at <= now() or fanout.may_retry_early(h, p_age))
            and (p_kind = 'ANY' or (h.cause is null) = (p_kind = 'FIRST'))
@@ -499,9 +508,9 @@ begin
            and (v_line.policy <> 'FIFO'
                 or h.entity_no <> all (v_busy)
                    and not exists (select from fanout.queue_held b
-                                    where b.instance = p_instance and b.entity_no = h.entity_no and b.state = 'WAITING' and b.no < h.no)
+                                    where b.instance = p_instance and b.entity_no = h.entity_no and b.state = 'WAITING' and b.no < h.no offset 0)
                    and not exists (select from fanout.queue_held b
-                                    where b.instance = p_instance and b.entity_no = h.entity_no and b.state = 'IN_FLIGHT')
+                                    where b.instance = p_instance and b.entity_no = h.entity_no and b.state = 'IN_FLIGHT' offset 0)
                    and not (v_holds and exists (select from fanout.holding_items(p_instance, h.entity_no) b where b.no < h.no offset 0)))
          order by h.due_at, h.no limit v_room for no key update skip locked)
     update fanout.queue_held h
@@ -524,11 +533,20 @@ begin
             select q.no, q.entity_no
               from fanout.next_items(p_instance, 'FIFO', v_flight.floor, 0, pg_catalog.cardinality(v_flight.items) + 4 * v_room + 100) q
              where q.no not in (select unnest(v_flight.items))
+        ), sample as materialized (
+            -- If these are all, they spare the probes for the other entities.
+            select h.entity_no from fanout.queue_held h where h.instance = p_instance and h.due_at is not null limit 32
         ), first as materialized (
             -- MUST be locked: the transaction that settles it releases the next item, and has to see the moved ones.
-            select h.entity_no from fanout.queue_held h
-             where h.instance = p_instance and h.due_at is not null and h.entity_no in (select l.entity_no from line l)
-               for no key update skip locked
+            select e.entity_no
+              from (select distinct l.entity_no from line l
+                     where (select count(*) from sample) = 32 or l.entity_no in (select s.entity_no from sample s)) e
+             cross join lateral (select k.no from fanout.queue_held k
+                                  where k.instance = p_instance and k.entity_no = e.entity_no and k.state <> 'DEAD'
+                                  order by k.no limit 1) n
+             cross join lateral (select from fanout.queue_held k
+                                  where k.instance = p_instance and k.no = n.no and k.state || '' in ('WAITING', 'IN_FLIGHT')
+                                    for no key update skip locked) h
         ), dead as materialized (
             select b.entity_no from line l
              cross join lateral (select k.entity_no from fanout.queue_held k
@@ -562,7 +580,7 @@ begin
                and (v_line.policy <> 'FIFO'
                     or l.entity_no not in (select unnest(v_busy))
                        and not exists (select from fanout.queue_held h
-                                        where h.instance = p_instance and h.entity_no = l.entity_no and h.state <> 'DEAD')
+                                        where h.instance = p_instance and h.entity_no = l.entity_no and h.state <> 'DEAD' offset 0)
                        and not (v_holds and exists (select from fanout.holding_items(p_instance, l.entity_no) offset 0)))
              limit v_room
         ), gone as (

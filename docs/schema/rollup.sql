@@ -30,6 +30,7 @@ create table fanout.rollup_part (
     amount   numeric not null,
     PRIMARY KEY (rollup, tenant, group_id, no)
 ) with (autovacuum_vacuum_threshold=1000, autovacuum_vacuum_scale_factor=0, vacuum_truncate=off);
+CREATE INDEX rollup_part_negative ON fanout.rollup_part USING btree (tenant) WHERE entities <= 0;
 
 -- view rollup_total (V7, V9)
 -- The totals, for people and for the application's own queries. The two ends are looked up only where they are asked for.

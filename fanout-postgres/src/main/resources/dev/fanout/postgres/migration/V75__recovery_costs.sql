@@ -1,15 +1,213 @@
--- Makes the cost of claiming a requeued item, and of erasing an entity, independent of the other items and entities.
+-- Makes the cost of a claim, a health check and an erasure independent of the other items, instances and entities.
 --
 -- Nodes of the previous release keep working. They call clear_erased_causes, which stays for them.
 
--- A requeue gives all items the same due_at. Without the number in the index, each claim sorts them all.
--- Appends wait while the index is built, so only a small table gets it here.
+-- Appends wait while an index is built, so only a small table gets one here. The statements work without them.
 do $$
 begin
     if pg_catalog.pg_relation_size('${schema}.queue_held') <= 16 * 1024 * 1024 then
+        -- A requeue by the previous release gives all items the same due_at. Without the number, each claim sorts them all.
         drop index if exists ${schema}.queue_held_due;
         create index queue_held_due on ${schema}.queue_held (instance, state, due_at, no) where due_at is not null;
+        -- Keeps a claim of first attempts from reading every retry that is due.
+        create index if not exists queue_held_first on ${schema}.queue_held (instance, due_at, no) where state = 'WAITING' and cause is null;
     end if;
+    if pg_catalog.pg_relation_size('${schema}.queue_instance') <= 16 * 1024 * 1024 then
+        create index if not exists queue_instance_lost on ${schema}.queue_instance (queue) where lost > 0;
+    end if;
+    if pg_catalog.pg_relation_size('${schema}.rollup_part') <= 16 * 1024 * 1024 then
+        -- Every empty group has such a part. Few others do, because only concurrent writers of a group leave one.
+        create index if not exists rollup_part_negative on ${schema}.rollup_part (tenant) where entities <= 0;
+    end if;
+end
+$$;
+
+-- As in V64, at a cost that does not depend on the number of retries. OFFSET and the concatenation keep the subqueries as probes.
+create or replace function ${schema}.claim_instance(
+        p_instance bigint, p_most integer, p_lease interval, p_attempts integer, p_kind text, p_age interval,
+        out instance bigint, out no bigint, out attempt integer, out entity_no bigint, out version bigint,
+        out failures integer, out suspect boolean, out early interval)
+    returns setof record language plpgsql as $$
+#variable_conflict use_column
+declare
+    v_line   record;
+    v_flight record;
+    v_busy   bigint[]; -- the entity of each item of queue_item that is in flight
+    v_room   integer;
+    v_count  integer;
+    v_died   bigint[];
+    v_far    integer;
+    v_from   timestamptz := '-infinity'; -- no held item of p_kind is due earlier; null if none is due
+    v_holds  boolean := false; -- whether a dead item may hold back its entity
+begin
+    select i.policy, i.in_flight into v_line from ${schema}.queue_instance i where i.no = p_instance and i.removed_at is null;
+    if not found then
+        return;
+    end if;
+    -- MUST name the step: a scan that skips the locked row would go on to the dead ones below it.
+    select f.step, f.floor, f.items, f.until into v_flight from ${schema}.queue_flight f
+     where f.instance = p_instance
+       and f.step = (select n.step from ${schema}.queue_flight n where n.instance = p_instance order by n.step desc limit 1)
+       for no key update skip locked;
+    if not found then
+        return;
+    end if;
+
+    -- 1. Expire leases. An acknowledgement may arrive at this moment; the transaction that deletes the row wins.
+    with over as (
+        delete from ${schema}.queue_item q
+         where q.ctid = any (array(
+               select k.ctid from unnest(v_flight.items) with ordinality t (no, nth)
+                cross join lateral (select l.ctid from ${schema}.queue_item l
+                                     where l.instance = p_instance and l.no = t.no for update skip locked) k
+                where coalesce(v_flight.until[t.nth], v_flight.until[1]) <= now()))
+        returning q.*)
+    insert into ${schema}.queue_held (instance, no, entity_no, version, enqueued_at, due_at, attempts, failures, state, tenant, cause)
+    select o.instance, o.no, o.entity_no, o.version, o.enqueued_at, case when p_attempts > 1 then now() end, 1, 1,
+           case when p_attempts > 1 then 'WAITING' else 'DEAD' end, o.tenant, 'its lease was over'
+      from over o;
+    with over as (
+        update ${schema}.queue_held h
+           set failures = h.failures + 1, cause = 'its lease was over', held_at = clock_timestamp(),
+               state = case when h.failures + 1 < p_attempts then 'WAITING' else 'DEAD' end,
+               due_at = case when h.failures + 1 < p_attempts then h.due_at end
+         where h.ctid = any (array(
+               select t.ctid from ${schema}.queue_held t
+                where t.instance = p_instance and t.state = 'IN_FLIGHT' and t.due_at <= now()
+                  for no key update skip locked))
+        returning h.entity_no, h.state)
+    select pg_catalog.array_agg(o.entity_no) into v_died from over o where o.state = 'DEAD';
+    if v_died is not null then
+        perform ${schema}.follow(pg_catalog.array_fill(p_instance, array[pg_catalog.cardinality(v_died)]), v_died);
+    end if;
+
+    select coalesce(pg_catalog.array_agg(q.entity_no), '{}') into v_busy
+      from ${schema}.items_by_number(p_instance, v_flight.items) q;
+    v_room := least(p_most, v_line.in_flight - pg_catalog.cardinality(v_busy)
+        - (select count(*) from ${schema}.queue_held h where h.instance = p_instance and h.state = 'IN_FLIGHT'));
+    if v_room <= 0 then
+        return;
+    end if;
+
+    if v_flight.items[pg_catalog.cardinality(v_flight.items)] = ${schema}.no_bulk_claims() then
+        v_holds := exists (select from ${schema}.queue_held h where h.instance = p_instance and h.holds_entity);
+    end if;
+
+    if p_kind = 'FIRST' then
+        select min(h.due_at) into v_from from ${schema}.queue_held h
+         where h.instance = p_instance and h.state = 'WAITING' and h.cause is null and h.due_at <= now();
+    end if;
+
+    -- 2. Claim held items by due time. In a FIFO instance, claim only the first item of an entity.
+    return query
+    with due as materialized (
+        select h.no, greatest(h.due_at - now(), interval '0') as early, s.suspect
+          from ${schema}.queue_held h
+         cross join lateral (select p_kind in ('RETRY', 'SUSPECT') and h.cause = 'its lease was over'
+                                    and h.failures >= least(2, p_attempts - 1) as suspect) s
+         where h.instance = p_instance and h.state = 'WAITING' and h.due_at >= v_from
+           and h.due_at <= case when p_age is null then now() else 'infinity' end
+           and (h.due_at <= now() or ${schema}.may_retry_early(h, p_age))
+           and (p_kind = 'ANY' or (h.cause is null) = (p_kind = 'FIRST'))
+           and (p_kind = 'SUSPECT' or not s.suspect)
+           and (v_line.policy <> 'FIFO'
+                or h.entity_no <> all (v_busy)
+                   and not exists (select from ${schema}.queue_held b
+                                    where b.instance = p_instance and b.entity_no = h.entity_no and b.state = 'WAITING' and b.no < h.no offset 0)
+                   and not exists (select from ${schema}.queue_held b
+                                    where b.instance = p_instance and b.entity_no = h.entity_no and b.state = 'IN_FLIGHT' offset 0)
+                   and not (v_holds and exists (select from ${schema}.holding_items(p_instance, h.entity_no) b where b.no < h.no offset 0)))
+         order by h.due_at, h.no limit v_room for no key update skip locked)
+    update ${schema}.queue_held h
+       set state = 'IN_FLIGHT', due_at = now() + p_lease, attempts = h.attempts + 1
+      from due d
+     where h.instance = p_instance and h.no = d.no
+       and (not d.suspect or d.no = (select min(o.no) from due o where o.suspect))
+    returning h.instance, h.no, h.attempts, h.entity_no, h.version, h.failures, d.suspect, d.early;
+    get diagnostics v_count = row_count;
+    v_room := v_room - v_count;
+    if v_room <= 0 or p_kind in ('RETRY', 'SUSPECT') then
+        return;
+    end if;
+
+    -- 3. In a FIFO instance, move items behind a held item of their entity, so that later claims need not skip them.
+    for round in 1 .. 10 loop
+        exit when v_line.policy <> 'FIFO'
+               or not (v_holds or exists (select from ${schema}.queue_held h where h.instance = p_instance and h.state <> 'DEAD'));
+        with line as materialized (
+            select q.no, q.entity_no
+              from ${schema}.next_items(p_instance, 'FIFO', v_flight.floor, 0, pg_catalog.cardinality(v_flight.items) + 4 * v_room + 100) q
+             where q.no not in (select unnest(v_flight.items))
+        ), sample as materialized (
+            -- If these are all, they spare the probes for the other entities.
+            select h.entity_no from ${schema}.queue_held h where h.instance = p_instance and h.due_at is not null limit 32
+        ), first as materialized (
+            -- MUST be locked: the transaction that settles it releases the next item, and has to see the moved ones.
+            select e.entity_no
+              from (select distinct l.entity_no from line l
+                     where (select count(*) from sample) = 32 or l.entity_no in (select s.entity_no from sample s)) e
+             cross join lateral (select k.no from ${schema}.queue_held k
+                                  where k.instance = p_instance and k.entity_no = e.entity_no and k.state <> 'DEAD'
+                                  order by k.no limit 1) n
+             cross join lateral (select from ${schema}.queue_held k
+                                  where k.instance = p_instance and k.no = n.no and k.state || '' in ('WAITING', 'IN_FLIGHT')
+                                    for no key update skip locked) h
+        ), dead as materialized (
+            select b.entity_no from line l
+             cross join lateral (select k.entity_no from ${schema}.queue_held k
+                                  where k.instance = p_instance and k.entity_no = l.entity_no
+                                    and k.holds_entity and k.retryable_attempt = k.attempts
+                                    for no key update skip locked) b
+             where v_holds
+        ), gone as (
+            delete from ${schema}.queue_item q
+             where q.ctid = any (array(select i.place from ${schema}.items_by_number(p_instance,
+                   array(select l.no from line l where l.entity_no in (select f.entity_no from first f union all select d.entity_no from dead d))) i))
+            returning q.*
+        )
+        insert into ${schema}.queue_held (instance, no, entity_no, version, enqueued_at, attempts, failures, state, tenant)
+        select g.instance, g.no, g.entity_no, g.version, g.enqueued_at, 0, 0, 'BEHIND', g.tenant from gone g;
+        get diagnostics v_count = row_count;
+        exit when v_count <= 3 * v_room;
+    end loop;
+
+    -- 4. Claim new items. A FIFO instance skips entities that are in flight or held, and looks further if it finds nothing near.
+    foreach v_far in array case v_line.policy when 'FIFO' then array[100, 10000] else array[100] end loop
+        return query
+        with line as materialized (
+            select q.no, q.entity_no, q.version, q.no in (select unnest(v_flight.items)) as flies
+              from ${schema}.next_items(p_instance, v_line.policy, v_flight.floor, pg_catalog.random(),
+                                        pg_catalog.cardinality(v_flight.items) + 4 * v_room + v_far) q
+        ), free as materialized (
+            select l.no, l.entity_no, l.version
+              from line l
+             where not l.flies
+               and (v_line.policy <> 'FIFO'
+                    or l.entity_no not in (select unnest(v_busy))
+                       and not exists (select from ${schema}.queue_held h
+                                        where h.instance = p_instance and h.entity_no = l.entity_no and h.state <> 'DEAD' offset 0)
+                       and not (v_holds and exists (select from ${schema}.holding_items(p_instance, l.entity_no) offset 0)))
+             limit v_room
+        ), gone as (
+            delete from ${schema}.queue_flight f
+             where f.instance = p_instance and f.step = v_flight.step and exists (select from free)
+            returning f.step
+        ), flies as (
+            select t.no, coalesce(v_flight.until[t.nth], v_flight.until[1]) as until
+              from unnest(v_flight.items) with ordinality t (no, nth)
+             where exists (select from ${schema}.queue_item q where q.instance = p_instance and q.no = t.no offset 0)
+            union all
+            select f.no, now() + p_lease from free f
+        ), added as (
+            insert into ${schema}.queue_flight (instance, step, floor, items, until)
+            select p_instance, g.step + 1, case v_line.policy when 'FIFO' then (select min(l.no) from line l) else 0 end,
+                   (select pg_catalog.array_agg(f.no order by f.no) from flies f) || case when v_holds then array[${schema}.no_bulk_claims()] end,
+                   (select pg_catalog.array_agg(f.until order by f.no) from flies f)
+              from gone g
+        )
+        select p_instance, f.no, 1, f.entity_no, f.version, 0, false, interval '0' from free f;
+        exit when found;
+    end loop;
 end
 $$;
 

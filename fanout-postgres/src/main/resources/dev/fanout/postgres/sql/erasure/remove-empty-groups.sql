@@ -1,13 +1,13 @@
 -- Deletes the rollup parts of a tenant that cancel each other out, and so keep only the name of an empty group.
 -- Parameters: 1 tenant
--- Reads: all of rollup_part · Writes: rollup_part · Locks: the parts of empty groups, without waiting
+-- Reads: rollup_part by rollup_part_negative, and those groups by primary key
+-- Writes: rollup_part · Locks: the parts of empty groups, without waiting
 -- MUST add up the parts again once they are locked: a delivery may have replaced one, and only a sum of zero can be deleted.
 with empty as materialized (
-    select p.rollup, p.tenant, p.group_id
-      from ${schema}.rollup_part p
-     where p.tenant = ?
-     group by p.rollup, p.tenant, p.group_id
-    having sum(p.entities) = 0
+    select g.rollup, g.tenant, g.group_id
+      from (select distinct p.rollup, p.tenant, p.group_id from ${schema}.rollup_part p where p.tenant = ? and p.entities <= 0 offset 0) g
+     where (select sum(o.entities) from ${schema}.rollup_part o
+             where o.rollup = g.rollup and o.tenant = g.tenant and o.group_id = g.group_id) = 0
 ), locked as materialized (
     select p.*
       from empty e

@@ -55,7 +55,7 @@ with recursive request as materialized (
     ${include:scan-instances}
 ), losses as materialized (
     select k.queue, sum(k.lost)::bigint as lost
-      from (select k.queue, k.lost, k.removed_at from ${schema}.queue_instance k where k.ctid >= '(0,0)' and k.lost > 0 offset 0) k
+      from (select k.queue, k.lost, k.removed_at from ${schema}.queue_instance k where k.lost > 0 offset 0) k
      where k.removed_at is null group by k.queue
 ), sampled as materialized (
     select i.no, a.no as queue
@@ -107,7 +107,7 @@ select a.name, c.items, c.dead,
        coalesce(b.cause, (select k.cause from ${schema}.queue_block k
                            cross join lateral (select from ${schema}.queue_instance i where i.no = k.instance and i.removed_at is null limit 1) i
                            where k.queue = a.no limit 1)),
-       -- A row takes about 200 bytes. A table of fewer rows than the limit is read once, in physical order.
+       -- A row takes about 200 bytes. A table of more rows than the limit may lack queue_instance_lost.
        case when pg_catalog.pg_relation_size('${schema}.queue_instance') <= 200::bigint * r.items
             then coalesce((select l.lost from losses l where l.queue = a.no), 0)
             else (select coalesce(sum(s.lost), 0)::bigint
