@@ -3,14 +3,7 @@ package dev.fanout.postgres.tests.queues;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.zaxxer.hikari.HikariDataSource;
-import dev.fanout.Append;
-import dev.fanout.Appended;
-import dev.fanout.Applied;
 import dev.fanout.ConsumerSpec;
-import dev.fanout.EntityRef;
-import dev.fanout.Fanout;
-import dev.fanout.FanoutBuilder;
 import dev.fanout.Filter;
 import dev.fanout.InstanceSpec;
 import dev.fanout.Outcome;
@@ -18,19 +11,9 @@ import dev.fanout.Queue;
 import dev.fanout.internal.store.ItemRetries;
 import dev.fanout.internal.store.Storage;
 import dev.fanout.postgres.PostgresStore;
-import dev.fanout.testkit.EmbeddedPostgres;
-import dev.fanout.testkit.TestDatabase;
-import java.sql.Connection;
-import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.Callable;
 import java.util.concurrent.Semaphore;
-import java.util.concurrent.TimeUnit;
-import java.util.stream.IntStream;
-import org.awaitility.Awaitility;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -38,36 +21,13 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests that an item costs the same number of buffers or statements in a small and in a large installation. */
 @Tag("long")
-class QueueCostTest {
-    private static final int EVENTS = 60;
-    private static final String BUFFERS = "shared_blks_hit + shared_blks_read";
-    private static final String STATEMENTS = "calls";
-
-    private static EmbeddedPostgres server;
-    /** Reads the statistics from another database, so that the test's own statements do not count. */
-    private static TestDatabase monitor;
-
-    @BeforeAll
-    static void startServer() {
-        server = EmbeddedPostgres.builder()
-                .set("shared_preload_libraries", "pg_stat_statements")
-                .set("autovacuum", "off")
-                .start();
-        monitor = server.createDatabase();
-        monitor.execute("create extension pg_stat_statements");
-    }
-
-    @AfterAll
-    static void stopServer() {
-        server.close();
-    }
-
+class QueueCostTest extends CostFixture {
     @Test
     void a_burst_after_a_vacuum_costs_the_same_per_item_at_any_depth() throws Exception {
         assertFlat(burstAfterVacuum(5_000), burstAfterVacuum(50_000));
     }
 
-    private static Cost burstAfterVacuum(int waiting) throws Exception {
+    private Cost burstAfterVacuum(int waiting) throws Exception {
         try (Node node = new Node(1)) {
             node.register(0, 1, "order");
             // An item that stays on the last page keeps the vacuum from truncating the table.
@@ -96,95 +56,11 @@ class QueueCostTest {
     }
 
     @Test
-    void ten_times_the_requeued_items_cost_at_most_twice_as_much_each() throws Exception {
-        Cost small = requeued(1_000);
-        Cost large = requeued(10_000);
-        assertThat(large.value()).as("%s%n%s", small, large).isLessThanOrEqualTo(small.value() * 2);
-    }
-
-    /** Measures the first 200 items, which have the most others behind them. */
-    private static Cost requeued(int items) throws Exception {
-        try (Node node = new Node(1)) {
-            node.register(0, 1, "order");
-            node.fanout.close();
-            node.insertEntities("dead", items);
-            node.insertDeadItems("dead");
-            node.build();
-            Queue queue = node.fanout.queue("jobs0");
-            assertThat(queue.requeue("i0")).isEqualTo(items);
-            node.resetCounts();
-            for (int i = 0; i < 25; i++) {
-                List<Queue.Item> claimed = queue.claim(8, Duration.ofMinutes(1));
-                assertThat(claimed).hasSize(8);
-                queue.acknowledge(claimed);
-            }
-            return node.cost(BUFFERS, 200);
-        }
-    }
-
-    @Test
-    void other_erasures_parked_entities_and_dead_items_at_most_triple_the_cost_of_an_erasure() throws Exception {
-        try (Node node = new Node(1)) {
-            node.register(0, 1, "order");
-            node.append("order", 15);
-            node.awaitItems(15);
-            node.fanout.close();
-            node.build();
-            node.eraseFive(0);
-            Cost alone = node.eraseFive(5);
-            node.insertEntities("erased", 5_000);
-            node.insertEntities("failed", 5_000);
-            node.insertDeadItems("failed");
-            node.database.execute("""
-                    insert into fanout.erasure (entity_no, version, erased_at, tenant)
-                    select no, 1, now(), tenant from fanout.entity where id like 'erased%';
-                    insert into fanout.parked_entity (attachment, entity_no, partition, attempts, asks, version, cause)
-                    select a.no, e.no, 0, 1, 0, 1, 'refused' from fanout.attachment a, fanout.entity e where e.id like 'failed%';
-                    insert into fanout.timer (due_at, fire_at, entity_version, size, deletes, history_only, tenant, key, entity_type,
-                                              entity_id, streams, event_ids, event_types, payloads, headers)
-                    values ('2999-01-01', '2999-01-01', 0, 0, false, false, 'default', 'k', 'order', 'x', '{}', '{}', '{}', '{}', '{}')""");
-            Cost beside = node.eraseFive(10);
-            assertThat(beside.value()).as("%s%n%s", alone, beside).isLessThanOrEqualTo(alone.value() * 3);
-        }
-    }
-
-    @Test
-    void a_wait_for_a_hundred_applied_appends_takes_at_most_ten_statements() throws Exception {
-        try (Node node = new Node(1);
-                Connection tx = node.pool.getConnection()) {
-            node.register(0, 1, "order");
-            tx.setAutoCommit(false);
-            List<Appended> appends = node.fanout.append(
-                    tx,
-                    IntStream.range(0, 100)
-                            .mapToObj(i -> Append.to("order", "o" + i).eventJson("order", "{}"))
-                            .toList());
-            assertThat(node.fanout.awaitApplied("jobs0", Duration.ZERO, appends))
-                    .isEqualTo(Applied.TIMED_OUT);
-            tx.commit();
-            assertThat(node.fanout.awaitApplied("jobs0", Duration.ofMinutes(1), appends))
-                    .isEqualTo(Applied.APPLIED);
-            assertThat(node.database.number("select count(*) from fanout.queue_item"))
-                    .isEqualTo(100);
-            node.fanout.close();
-            node.build();
-            node.fanout.awaitApplied("jobs0", appends.get(0), Duration.ofMinutes(1));
-            node.resetCounts();
-
-            assertThat(node.fanout.awaitApplied("jobs0", Duration.ofMinutes(1), appends))
-                    .isEqualTo(Applied.APPLIED);
-
-            Cost cost = node.cost(STATEMENTS, 1);
-            assertThat(cost.value()).as("%s", cost).isLessThanOrEqualTo(10);
-        }
-    }
-
-    @Test
     void the_items_of_another_queue_cost_a_consumer_of_all_instances_nothing() throws Exception {
         assertFlat(besideAnotherQueue(100), besideAnotherQueue(10_000));
     }
 
-    private static Cost besideAnotherQueue(int instances) throws Exception {
+    private Cost besideAnotherQueue(int instances) throws Exception {
         try (Node node = new Node(2)) {
             node.register(0, 1, "order");
             node.register(1, instances, "invoice");
@@ -204,7 +80,7 @@ class QueueCostTest {
         assertFlat(besideEmptyInstances(100), besideEmptyInstances(10_000));
     }
 
-    private static Cost besideEmptyInstances(int instances) throws Exception {
+    private Cost besideEmptyInstances(int instances) throws Exception {
         try (Node node = new Node(1)) {
             node.register(0, instances, "invoice");
             node.fanout.queue("jobs0").register(InstanceSpec.of("last").filter(Filter.type("order")));
@@ -219,7 +95,7 @@ class QueueCostTest {
     }
 
     /** Each healthy instance has an item that waits for its first attempt. */
-    private static Cost failingBesideHealthyInstances(int healthy) throws Exception {
+    private Cost failingBesideHealthyInstances(int healthy) throws Exception {
         try (Node node = new Node(1)) {
             int failing = 5;
             node.register(0, failing + healthy, "order");
@@ -258,7 +134,7 @@ class QueueCostTest {
     }
 
     /** Each instance holds one new item, one dead item, or none. */
-    private static Cost healthCheck(int instances, String item) throws Exception {
+    private Cost healthCheck(int instances, String item) throws Exception {
         try (Node node = new Node(1)) {
             node.register(0, instances, "order");
             if (!item.equals("none")) {
@@ -309,7 +185,7 @@ class QueueCostTest {
     }
 
     /** Only the first queue's instance accepts orders. Every second consumer names its instance. */
-    private static Node withConsumers(int queues) {
+    private Node withConsumers(int queues) {
         Node node = new Node(queues);
         for (int queue = 0; queue < queues; queue++) {
             node.fanout
@@ -322,167 +198,5 @@ class QueueCostTest {
 
     private static void assertFlat(Cost small, Cost large) {
         assertThat(large.value()).as("%s%n%s", small, large).isLessThan(small.value() * 1.5);
-    }
-
-    private static void await(Callable<Boolean> condition) {
-        Awaitility.await()
-                .atMost(Duration.ofMinutes(2))
-                .pollInterval(Duration.ofMillis(20))
-                .until(condition);
-    }
-
-    /** A figure, and the statements that contribute most to it. */
-    private record Cost(double value, String statements) {}
-
-    private static final class Node implements AutoCloseable {
-        final TestDatabase database = server.createDatabase();
-        final HikariDataSource pool = database.pool(10);
-        final Semaphore handled = new Semaphore(0);
-        Fanout<Connection> fanout;
-        private final long oid = monitor.number("select oid from pg_database where datname = ?", database.name());
-        private final String ownStatements = "pg_stat_statements where dbid = " + oid;
-
-        private final int queues;
-        private int entities;
-
-        Node(int queues) {
-            this.queues = queues;
-            start();
-        }
-
-        void restart() {
-            fanout.close();
-            start();
-        }
-
-        private void start() {
-            build();
-            fanout.start();
-        }
-
-        void build() {
-            FanoutBuilder<Connection> builder =
-                    Fanout.builder(PostgresStore.of(pool)).stream("orders", s -> s.entities("order"));
-            for (int queue = 0; queue < queues; queue++) {
-                builder.child("jobs" + queue, c -> c.of("orders").queue());
-            }
-            fanout = builder.build();
-        }
-
-        void register(int queue, int instances, String type) {
-            fanout.queue("jobs" + queue)
-                    .register(IntStream.range(0, instances)
-                            .mapToObj(i -> InstanceSpec.of("i" + i).inFlight(8).filter(Filter.type(type)))
-                            .toList());
-        }
-
-        void consume(int queue, String instance) {
-            ConsumerSpec spec = ConsumerSpec.of(item -> {
-                        handled.release();
-                        return Outcome.applied();
-                    })
-                    .concurrency(8);
-            fanout.queue("jobs" + queue).consume(instance == null ? spec : spec.instance(instance));
-        }
-
-        void append(String type, int events) throws SQLException {
-            try (Connection tx = pool.getConnection()) {
-                tx.setAutoCommit(false);
-                for (int left = events; left > 0; left -= 1_000) {
-                    List<Append> appends = IntStream.range(0, Math.min(left, 1_000))
-                            .mapToObj(i -> Append.to("order", "o" + entities++).eventJson(type, "{}"))
-                            .toList();
-                    fanout.append(tx, appends);
-                    tx.commit();
-                    fanout.committed();
-                }
-            }
-        }
-
-        /** Inserts entities with one event each, which no stream receives. */
-        void insertEntities(String prefix, int count) {
-            database.execute("select count(fanout.append('default', 'order', '" + prefix
-                    + "' || n, null, null, null, false, false, null,"
-                    + " gen_random_uuid(), 'order', '{}', '{}', false, '{}', '{}', '{}', null, null, false, 1, null, null, null, null, null))"
-                    + " from generate_series(1, " + count + ") n");
-        }
-
-        void insertDeadItems(String prefix) {
-            database.execute(
-                    "insert into fanout.queue_held (instance, no, entity_no, version, enqueued_at, attempts, failures, state, tenant, cause)"
-                            + " select i.no, e.no, e.no, 1, now(), 1, 1, 'DEAD', e.tenant, 'refused'"
-                            + " from fanout.queue_instance i, fanout.entity e where e.id like '" + prefix + "%'");
-        }
-
-        Cost eraseFive(int first) {
-            resetCounts();
-            for (int i = first; i < first + 5; i++) {
-                assertThat(fanout.erase(new EntityRef("default", "order", "o" + i)))
-                        .isTrue();
-            }
-            return cost(BUFFERS, 5);
-        }
-
-        void awaitItems(int items) {
-            await(() -> database.number("select count(*) from fanout.queue_item") == items);
-        }
-
-        void awaitHandled(int items) throws InterruptedException {
-            assertThat(handled.tryAcquire(items, 2, TimeUnit.MINUTES)).isTrue();
-        }
-
-        /** Appends single events, each once its predecessor is acknowledged. */
-        Cost costPerEvent(String counter) throws Exception {
-            for (int i = -EVENTS; i < EVENTS; i++) {
-                if (i == 0) {
-                    resetCounts();
-                }
-                long acknowledged = calls("delete from %queue_item q%");
-                append("order", 1);
-                awaitHandled(1);
-                await(() -> calls("delete from %queue_item q%") > acknowledged);
-            }
-            return cost(counter, EVENTS);
-        }
-
-        /** Returns the statements per second, once the consumers have slowed down to the shared poll. */
-        Cost idleCost() {
-            resetCounts();
-            awaitPolls(4);
-            resetCounts();
-            long begun = System.nanoTime();
-            awaitPolls(8);
-            return cost(STATEMENTS, (System.nanoTime() - begun) / 1e9);
-        }
-
-        private void awaitPolls(int polls) {
-            await(() -> calls("as claimable") >= polls);
-        }
-
-        private long calls(String text) {
-            return monitor.number(
-                    "select coalesce(sum(calls), 0)::bigint from " + ownStatements + " and query like ?",
-                    "%" + text + "%");
-        }
-
-        void resetCounts() {
-            monitor.text("select pg_stat_statements_reset(0, " + oid + ", 0) is null");
-        }
-
-        Cost cost(String counter, double per) {
-            return new Cost(
-                    monitor.number("select sum(" + counter + ")::bigint from " + ownStatements) / per,
-                    String.join(
-                            "\n",
-                            monitor.column("select " + counter
-                                    + " || ' ' || left(regexp_replace(query, '\\s+', ' ', 'g'), 150)" + " from "
-                                    + ownStatements + " order by " + counter + " desc limit 14")));
-        }
-
-        @Override
-        public void close() {
-            fanout.close();
-            database.close();
-        }
     }
 }

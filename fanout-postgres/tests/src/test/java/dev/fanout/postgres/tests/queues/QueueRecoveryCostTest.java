@@ -1,0 +1,194 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.postgres.tests.queues;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.fanout.Append;
+import dev.fanout.Appended;
+import dev.fanout.Applied;
+import dev.fanout.Queue;
+import dev.fanout.internal.store.Claims;
+import dev.fanout.internal.store.Storage;
+import java.sql.Connection;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.IntStream;
+import org.assertj.core.api.SoftAssertions;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Tests the buffers and statements of the operations that follow an incident, of an erasure, and of a wait for a list. */
+@Tag("long")
+class QueueRecoveryCostTest extends CostFixture {
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void ten_times_the_held_items_cost_at_most_twice_as_much_each(boolean oldIndex) throws Exception {
+        Map<String, Cost> small = recover(1_000, oldIndex);
+        Map<String, Cost> large = recover(10_000, oldIndex);
+
+        SoftAssertions.assertSoftly(softly -> large.forEach((name, cost) -> softly.assertThat(cost.value())
+                .as("%s%n%s%n%s", name, small.get(name), cost)
+                .isLessThanOrEqualTo(small.get(name).value() * 2)));
+    }
+
+    /** Returns the buffers of each operation, per item that it concerns. */
+    private Map<String, Cost> recover(int items, boolean oldIndex) throws Exception {
+        Map<String, Cost> costs = new LinkedHashMap<>();
+        try (Node node = new Node(1)) {
+            node.register(0, 1, "order");
+            node.append("order", 300);
+            node.awaitItems(300);
+            node.fanout.close();
+            if (oldIndex) {
+                // An upgrade leaves this index on a large table.
+                node.database.execute(
+                        "drop index fanout.queue_held_due;"
+                                + " create index queue_held_due on fanout.queue_held (instance, state, due_at) where due_at is not null");
+            }
+            node.insertEntities("dead", items);
+            node.insertDeadItems("dead");
+            node.build();
+            Queue queue = node.fanout.queue("jobs0");
+            List<Queue.Dead> dead = queue.dead("i0", 40);
+            costs.put("list dead", node.buffers(20, 1, i -> queue.dead("i0", 10)));
+            costs.put("list all dead", node.buffers(20, 1, i -> queue.allDead(10)));
+            costs.put(
+                    "trace",
+                    node.buffers(
+                            20,
+                            1,
+                            i -> node.fanout
+                                    .inspect()
+                                    .deliveries(dead.get(i).item().event().entity())));
+            costs.put("requeue one", node.buffers(20, 1, i -> queue.requeue(List.of(dead.get(i)))));
+            costs.put("discard one", node.buffers(20, 1, i -> queue.discard(List.of(dead.get(20 + i)))));
+            costs.put("requeue all", node.buffers(1, items, i -> queue.requeue("i0")));
+            costs.put("drain requeued", node.buffers(12, 8, i -> drainEight(queue)));
+
+            node.database.execute("update fanout.queue_held set due_at = now() + interval '1 hour'");
+            node.database.execute("vacuum fanout.queue_held");
+            costs.put("list failing", node.buffers(1, items, i -> queue.failing(10)));
+            costs.put("retry now", node.buffers(1, items, i -> queue.retryNow("i0")));
+            costs.put("drain retried", node.buffers(12, 8, i -> drainEight(queue)));
+            Claims claims = Storage.of(node.store).claims();
+            List<Long> instance =
+                    List.of(claims.line("jobs0", "default", "i0").orElseThrow().no());
+            costs.put("first attempts beside due retries", node.buffers(12, 8, i -> {
+                List<Claims.Claim> claimed = claims.claim(
+                                instance, 8, Duration.ofMinutes(1), 10, Claims.ClaimKind.FIRST, null)
+                        .claims();
+                assertThat(claimed).hasSize(8);
+                claims.acknowledge(claimed);
+            }));
+
+            node.database.execute("update fanout.queue_held set state = 'DEAD', due_at = null");
+            node.database.execute("vacuum fanout.queue_held");
+            costs.put("requeue by pages", node.buffers(1, items, i -> queue.requeueAllUntil(Instant.now())));
+            if (!oldIndex) {
+                costs.put(
+                        "erase the tenant",
+                        node.buffers(1, items, i -> node.fanout.eraseTenant("default", progress -> {})));
+            }
+        }
+        return costs;
+    }
+
+    private static void drainEight(Queue queue) {
+        List<Queue.Item> claimed = queue.claim("i0", 8, Duration.ofMinutes(1));
+        assertThat(claimed).hasSize(8);
+        queue.acknowledge(claimed);
+    }
+
+    @Test
+    void a_hundred_thousand_waiting_retries_at_most_double_the_cost_of_a_new_item() throws Exception {
+        try (Node node = new Node(1)) {
+            node.register(0, 1, "order");
+            node.append("order", 400);
+            node.awaitItems(400);
+            node.fanout.close();
+            node.insertEntities("failed", 10_000);
+            node.build();
+            Queue queue = node.fanout.queue("jobs0");
+            insertWaitingRetries(node, 1, 1);
+            Cost few = node.buffers(12, 8, i -> drainEight(queue));
+            insertWaitingRetries(node, 2, 10);
+            Cost many = node.buffers(12, 8, i -> drainEight(queue));
+
+            assertThat(many.value()).as("%s%n%s", few, many).isLessThanOrEqualTo(few.value() * 2);
+        }
+    }
+
+    private static void insertWaitingRetries(Node node, int firstVersion, int lastVersion) {
+        node.database.execute("""
+                insert into fanout.queue_held (instance, no, entity_no, version, enqueued_at, due_at, attempts, failures, state, tenant, cause)
+                select i.no, e.no + v * 1000000, e.no, v, now(), now() + interval '1 hour', 1, 0, 'WAITING', e.tenant, 'refused'
+                  from fanout.queue_instance i, fanout.entity e, generate_series(?, ?) v where e.id like 'failed%'""", firstVersion, lastVersion);
+    }
+
+    @Test
+    void the_rows_of_other_entities_at_most_triple_the_cost_of_an_erasure() throws Exception {
+        try (Node node = new Node(1)) {
+            node.register(0, 1, "order");
+            node.append("order", 15);
+            node.awaitItems(15);
+            node.fanout.close();
+            node.build();
+            node.eraseFive(0);
+            Cost alone = node.eraseFive(5);
+            node.insertEntities("erased", 5_000);
+            node.insertEntities("failed", 5_000);
+            node.insertDeadItems("failed");
+            node.database.execute("""
+                    insert into fanout.erasure (entity_no, version, erased_at, tenant)
+                    select no, 1, now(), tenant from fanout.entity where id like 'erased%';
+                    insert into fanout.parked_entity (attachment, entity_no, partition, attempts, asks, version, cause)
+                    select a.no, e.no, 0, 1, 0, 1, 'refused' from fanout.attachment a, fanout.entity e where e.id like 'failed%';
+                    insert into fanout.rollup_part (rollup, tenant, group_id, entities, amount)
+                    select 'totals', 'default', 'g' || n, 1, 1 from generate_series(1, 50000) n;
+                    insert into fanout.timer (due_at, fire_at, entity_version, size, deletes, history_only, tenant, key, entity_type,
+                                              entity_id, streams, event_ids, event_types, payloads, headers)
+                    select '2999-01-01', '2999-01-01', 0, 0, false, false, 'default', 'k' || n, 'order', 'x' || n, '{}', '{}', '{}', '{}', '{}'
+                      from generate_series(1, 5000) n""");
+            Cost beside = node.eraseFive(10);
+            assertThat(beside.value()).as("%s%n%s", alone, beside).isLessThanOrEqualTo(alone.value() * 3);
+        }
+    }
+
+    @Test
+    @Tag("core")
+    void a_wait_for_a_hundred_applied_appends_takes_at_most_ten_statements() throws Exception {
+        try (Node node = new Node(1);
+                Connection tx = node.pool.getConnection()) {
+            node.register(0, 1, "order");
+            tx.setAutoCommit(false);
+            List<Appended> appends = node.fanout.append(
+                    tx,
+                    IntStream.range(0, 100)
+                            .mapToObj(i -> Append.to("order", "o" + i).eventJson("order", "{}"))
+                            .toList());
+            assertThat(node.fanout.awaitApplied("jobs0", Duration.ZERO, appends))
+                    .isEqualTo(Applied.TIMED_OUT);
+            tx.commit();
+            assertThat(node.fanout.awaitApplied("jobs0", Duration.ofMinutes(1), appends))
+                    .isEqualTo(Applied.APPLIED);
+            assertThat(node.database.number("select count(*) from fanout.queue_item"))
+                    .isEqualTo(100);
+            node.fanout.close();
+            node.build();
+            node.fanout.awaitApplied("jobs0", appends.get(0), Duration.ofMinutes(1));
+            node.resetCounts();
+
+            assertThat(node.fanout.awaitApplied("jobs0", Duration.ofMinutes(1), appends))
+                    .isEqualTo(Applied.APPLIED);
+
+            Cost cost = node.cost(STATEMENTS, 1);
+            assertThat(cost.value()).as("%s", cost).isLessThanOrEqualTo(10);
+        }
+    }
+}
