@@ -33,6 +33,10 @@ import java.util.stream.IntStream;
  * <p>An excluded event leaves no trace, and this process may not have the child's filter function. An event therefore counts as
  * excluded if it is neither applied nor waiting anywhere. The stages MUST be read in the order in which an event passes
  * them (upstream child, outbox, log, gate), or an event that moves between two reads would be found in none.
+ *
+ * <p>A detailed trace finds the entity's streams in its newest {@value #PAGE} events. It reads all of them only if the child of
+ * another stream has received the entity, or may still receive it. It thus omits a child that has excluded all of the entity's events,
+ * if they are all older.
  */
 final class DeliveryTracer {
 
@@ -41,6 +45,8 @@ final class DeliveryTracer {
 
     /** How many of the entity's events are searched for one that a child takes. */
     private static final int EVENT_LIMIT = 1_000;
+
+    private static final int PAGE = 100;
 
     private static final long BYTE_LIMIT = 4 << 20;
 
@@ -52,6 +58,7 @@ final class DeliveryTracer {
     private final Map<Integer, Boolean> unpublishedByStream = new HashMap<>();
     private final Map<String, Filter> filters = new HashMap<>();
     private final Map<String, DeliveryTrace> deliveries = new TreeMap<>();
+    private boolean needsOlderEvents;
 
     private DeliveryTracer(Storage<?> store, EntityRef entity, History.Routed routed, boolean detailed) {
         this.detailed = detailed;
@@ -63,8 +70,16 @@ final class DeliveryTracer {
 
     /** Unless it is {@code detailed}, only the {@link Delivery} of each result is valid, and no event is read. */
     static List<DeliveryTrace> trace(Storage<?> store, EntityRef entity, boolean detailed) {
+        History.Routed newest = detailed ? store.history().routed(entity, PAGE).orElse(null) : null;
+        if (newest != null) {
+            DeliveryTracer tracer = new DeliveryTracer(store, entity, newest, true);
+            List<DeliveryTrace> traces = tracer.traceAll();
+            if (!tracer.needsOlderEvents) {
+                return traces;
+            }
+        }
         return store.history()
-                .routed(entity)
+                .routed(entity, Integer.MAX_VALUE)
                 .map(routed -> new DeliveryTracer(store, entity, routed, detailed).traceAll())
                 .orElse(List.of());
     }
@@ -86,6 +101,7 @@ final class DeliveryTracer {
             if (child.stream() != stream.no()) {
                 continue;
             }
+            needsOlderEvents = needsOlderEvents || (version == 0 && routed.readFrom() > 0 && mayReceive(stream, child));
             Predicate<String> own = type -> filter(child).passesType(type);
             Predicate<String> takes = routed.versions().containsKey(stream.no()) ? own : forwarded.and(own);
             State state = version == 0 ? State.EXCLUDED : traceChild(stream, child, version, heldUpstream, takes);
@@ -94,6 +110,14 @@ final class DeliveryTracer {
                 layout.stream(child.target().getAsInt()).ifPresent(target -> traceStream(target, version, held, takes));
             }
         }
+    }
+
+    /** Returns whether a child has received an event of the entity, or one may be on its way. */
+    private boolean mayReceive(Layout.Stream stream, Attachment child) {
+        return layout.filling(child).isPresent()
+                || isUnpublished(stream)
+                || firstInBacklog(stream, child, 0).isPresent()
+                || !store.cursors().gate(child, entity).equals(Gate.OPEN);
     }
 
     private State traceChild(
@@ -121,7 +145,12 @@ final class DeliveryTracer {
             // An upcaster may turn a stored type into one that the child takes, and this process may not have it.
             boolean trustsTypes = state != State.EXCLUDED || !hasLost(stream, child);
             Set<Long> givenUp = outcomes.stream().map(EventOutcome::version).collect(Collectors.toSet());
+            long first = next;
             next = skip(next, event -> (trustsTypes && !takes.test(event.type())) || givenUp.contains(event.version()));
+            // A skipped event may be a child stream's own, to which the parent's filter does not apply.
+            needsOlderEvents |= next > first
+                    && first < routed.readFrom()
+                    && !routed.versions().containsKey(stream.no());
         }
         boolean queue = child.kind().equals(ChildSpec.Kind.QUEUE.name());
         if (detailed && queue) {
@@ -142,13 +171,16 @@ final class DeliveryTracer {
     /** Returns the first version, from the given one on, that is not known to need no delivery. */
     private long skip(long from, Predicate<Event> needsNoDelivery) {
         long next = from;
-        for (Event event : store.history()
-                .readEntity(entity, from - 1, EVENT_LIMIT, BYTE_LIMIT)
-                .events()) {
-            if (event.version() != next || !needsNoDelivery.test(event)) {
-                break;
+        // Usually the first event ends the search.
+        for (int limit : List.of(1, EVENT_LIMIT - 1)) {
+            for (Event event : store.history()
+                    .readEntity(entity, next - 1, limit, BYTE_LIMIT)
+                    .events()) {
+                if (event.version() != next || !needsNoDelivery.test(event)) {
+                    return next;
+                }
+                next++;
             }
-            next++;
         }
         return next;
     }

@@ -418,8 +418,9 @@ public interface History {
      *
      * @param entityNo the entity number
      * @param versions the highest version, by stream number
+     * @param readFrom the lowest version that was read, if the limit was reached; otherwise 0
      */
-    record Routed(long entityNo, Map<Integer, Long> versions) {
+    record Routed(long entityNo, Map<Integer, Long> versions, long readFrom) {
 
         /** Copies the map. */
         public Routed {
@@ -428,12 +429,13 @@ public interface History {
     }
 
     /**
-     * Reads the streams that an entity's stored events were appended to.
+     * Reads the streams that an entity's newest stored events were appended to.
      *
      * @param entity the entity
-     * @return the streams, or empty if no stored event of the entity was appended to a stream
+     * @param limit how many events to read
+     * @return the streams, or empty if none of those events was appended to a stream
      */
-    Optional<Routed> routed(EntityRef entity);
+    Optional<Routed> routed(EntityRef entity, int limit);
 
     /**
      * The result of {@link #tenantsOf}.

@@ -478,16 +478,20 @@ final class MemoryHistory extends MemoryHistoryPolicies {
     }
 
     @Override
-    public Optional<Routed> routed(EntityRef entity) {
+    public Optional<Routed> routed(EntityRef entity, int limit) {
         return nodeConnection.read(() -> {
-            List<EventRow> events = List.copyOf(database.entities.history(entity));
+            List<EventRow> all = List.copyOf(database.entities.history(entity));
+            List<EventRow> events = all.subList(Math.max(0, all.size() - limit), all.size());
             Map<Integer, Long> versions = new HashMap<>();
             events.forEach(event -> database.inclusions
                     .streamsOf(event)
                     .forEach(stream -> versions.merge(stream, event.version(), Math::max)));
             return versions.isEmpty()
                     ? Optional.empty()
-                    : Optional.of(new Routed(events.get(0).entityNo(), versions));
+                    : Optional.of(new Routed(
+                            events.get(0).entityNo(),
+                            versions,
+                            all.size() < limit ? 0 : events.get(0).version()));
         });
     }
 

@@ -330,21 +330,26 @@ public final class PostgresHistoryAndRebuilds extends PostgresHistoryPolicies {
     }
 
     @Override
-    public Optional<Routed> routed(EntityRef entity) {
+    public Optional<Routed> routed(EntityRef entity, int limit) {
         return connectionRunner.autocommit("reading an entity's streams", connection -> {
             Map<Integer, Long> versions = new HashMap<>();
             long entityNo = 0;
+            long readFrom = 0;
             try (NamedStatement call =
                     statements.prepare(connection, "jdbc/plan-by-index", "rebuild/read-entity-streams")) {
-                call.add(entity.tenant()).add(entity.type()).add(entity.id());
+                call.set("limit", limit)
+                        .set("tenant", entity.tenant())
+                        .set("type", entity.type())
+                        .set("id", entity.id());
                 try (ResultSet row = call.results().skip(1).rows()) {
                     while (row.next()) {
                         entityNo = row.getLong(1);
                         versions.put(row.getInt(2), row.getLong(3));
+                        readFrom = row.getLong(4);
                     }
                 }
             }
-            return versions.isEmpty() ? Optional.empty() : Optional.of(new Routed(entityNo, versions));
+            return versions.isEmpty() ? Optional.empty() : Optional.of(new Routed(entityNo, versions, readFrom));
         });
     }
 

@@ -42,9 +42,14 @@ abstract class EntityHistoryContract<T> extends StoreFixture<T> {
         appended(AppendBuilder.to("1").tombstone(route(audit())));
         appended(AppendBuilder.to("1").event("{}"));
 
-        assertThat(history.routed(FIRST).orElseThrow().versions())
+        assertThat(history.routed(FIRST, 5).orElseThrow().versions())
                 .isEqualTo(Map.of(assets(0).stream(), 2L, audit().stream(), 3L));
-        assertThat(history.routed(new EntityRef("other", "asset", "1"))).isEmpty();
+        assertThat(history.routed(new EntityRef("other", "asset", "1"), 5)).isEmpty();
+        assertThat(history.routed(FIRST, 5).orElseThrow().readFrom()).isZero();
+        assertThat(history.routed(FIRST, 2).orElseThrow())
+                .returns(Map.of(audit().stream(), 3L), History.Routed::versions)
+                .returns(3L, History.Routed::readFrom);
+        assertThat(history.routed(FIRST, 1)).isEmpty();
     }
 
     @Test

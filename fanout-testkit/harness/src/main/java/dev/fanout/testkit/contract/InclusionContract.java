@@ -55,7 +55,7 @@ abstract class InclusionContract<T> extends RebuildFixture<T> {
         assertThat(Arrays.stream(ordered.keys(both.stream(), 0, ALL, 10).entities()))
                 .hasSize(4)
                 .allMatch(entity -> entity > 0);
-        assertThat(history.routed(AppendBuilder.asset("a")).orElseThrow().versions())
+        assertThat(history.routed(AppendBuilder.asset("a"), 100).orElseThrow().versions())
                 .containsEntry(both.stream(), 1L);
     }
 
