@@ -95,7 +95,18 @@ final class CallRunner {
 
     private @Nullable Call take(boolean isShared) {
         boolean mayStart = storeFailure.get() == null && limits.mayStart();
-        return mayStart ? dispatcher.take(input == Input.SINGLE_EVENTS, isShared) : null;
+        return mayStart ? dispatcher.take(input == Input.SINGLE_EVENTS && !batchesRedeliveries(), isShared) : null;
+    }
+
+    /**
+     * Returns whether to take calls as for a handler of batches, so that parked entities share a transaction once several have
+     * succeeded. The handler still gets single events.
+     */
+    private boolean batchesRedeliveries() {
+        return mode instanceof CommitMode.SharedTransaction
+                && window.retryLoad() > 0
+                && window.retriesFromLog() == 0
+                && !executor.order().needsSeparateCalls();
     }
 
     private NextStep callHere() throws Exception {

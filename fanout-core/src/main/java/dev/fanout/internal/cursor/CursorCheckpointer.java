@@ -45,6 +45,9 @@ final class CursorCheckpointer {
     /** Lets quick calls that park or release entities share a checkpoint. The worker reads nothing meanwhile. */
     private static final long MAX_URGENT_DELAY = TimeSlice.LENGTH / 50;
 
+    /** Replaces {@link #MAX_URGENT_DELAY} unless something has {@linkplain #hurry hurried} the checkpoint. */
+    private static final long MAX_QUIET_DELAY = TimeSlice.LENGTH / 5;
+
     /** When a checkpoint may be written. */
     enum Timing {
         NOW,
@@ -69,6 +72,7 @@ final class CursorCheckpointer {
     private @Nullable BackgroundWrite background;
     private long seenSettled;
     private long urgentFrom;
+    private volatile boolean hurried;
     private boolean abandoned;
 
     CursorCheckpointer(
@@ -102,7 +106,9 @@ final class CursorCheckpointer {
         long now = partition.now();
         urgentFrom = window.isUrgent() ? urgentFrom : now;
         boolean mayDefer = joinBackground() && timing != Timing.NOW && defersCheckpoints();
-        boolean awaitsNextCall = mayDefer && timing == Timing.DEFERRED && now - urgentFrom < MAX_URGENT_DELAY;
+        long quietDelay = Math.min(MAX_QUIET_DELAY, scheduler.interval().toNanos());
+        long delay = hurried ? MAX_URGENT_DELAY : Math.max(MAX_URGENT_DELAY, quietDelay);
+        boolean awaitsNextCall = mayDefer && timing == Timing.DEFERRED && now - urgentFrom < delay;
         if (!window.needsCheckpoint() || (awaitsNextCall && delaysParking() && partition.mayCall())) {
             return;
         }
@@ -116,6 +122,16 @@ final class CursorCheckpointer {
         } else if (!scheduler.tryDefer(timing == Timing.DEFERRED, hasNews, window.hasUnsavedBatch())) {
             flush();
         }
+    }
+
+    /** Records that a call has failed, or that the worker has something to read. Thread-safe. */
+    void hurry() {
+        hurried = true;
+    }
+
+    /** Ends the effect of {@link #hurry}. MUST precede the reads, or a signal that arrives during them would be lost. */
+    void beginReading() {
+        hurried = false;
     }
 
     private boolean defersCheckpoints() {

@@ -92,6 +92,7 @@ public final class CursorWorker implements Worker, LogCache.CacheReader {
     public void onLogAdvanced() {
         // Records published now cannot be due before the one that the worker is sleeping for.
         if (!loop.reader().isSleeping()) {
+            loop.checkpointer().hurry();
             handle.signal();
         }
     }

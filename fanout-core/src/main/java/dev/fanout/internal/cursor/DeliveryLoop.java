@@ -73,6 +73,7 @@ record DeliveryLoop(
                 // The stored gates are out of date until the next checkpoint.
                 return NextStep.NOW;
             }
+            checkpointer.beginReading();
             if (redelivery.hasWork()) {
                 redelivery.load();
                 if (window.isUrgent()) {
@@ -88,6 +89,9 @@ record DeliveryLoop(
     /** Handles failed calls and checkpoints the others. Returns whether any had failed. */
     private boolean settle() {
         boolean failed = failures.handleCalls();
+        if (failed || reader.wantsMore()) {
+            checkpointer.hurry();
+        }
         CursorCheckpointer.Timing timing = runner.timing();
         checkpointer.store(failed && !window.isUrgent() ? CursorCheckpointer.Timing.NOW : timing);
         crashGuard.flush();

@@ -124,6 +124,13 @@ public final class OrderMonitor {
     /** Finds the {@link #warning} of a call. It may query the store, and so MUST precede the transaction. */
     void before(Call call) {
         start();
+        if (resumed.size() > 1) {
+            partition
+                    .storage()
+                    .parked()
+                    .withoutEvents(attachment, List.copyOf(resumed))
+                    .forEach(resumed::remove);
+        }
         for (long entity : resumed) {
             partition.storage().parked().events(attachment, entity, 1, 1).forEach(next -> failed(next, true));
         }
@@ -159,6 +166,12 @@ public final class OrderMonitor {
             warning = problem(
                     attachment, name(first.event()) + " was requeued during a rebuild, which keeps no place for it");
         }
+    }
+
+    /** Returns whether failed entities MUST NOT share a call, in which one would seem to pass another of a different type. */
+    boolean needsSeparateCalls() {
+        return !(behind.isEmpty() && resumed.isEmpty())
+                && window.typesAccepted().areSeveral();
     }
 
     private void findPassed(List<LogRecord> records) {
