@@ -190,9 +190,7 @@ final class RetryScheduleWorker implements Worker, RetryScheduler {
         Deadline poll = transientPoll;
         boolean isDue = poll == null || poll.isExpired(now);
         if (isDue) {
-            List<Integer> stored = retries.waiting(schedule.size(), FailurePolicy.STALE_AFTER).stream()
-                    .map(Parked.Waiting::attachment)
-                    .toList();
+            List<Integer> stored = retries.waitingAttachments(schedule.size(), FailurePolicy.STALE_AFTER);
             waiting.keySet().retainAll(stored);
             stored.forEach(attachment -> waiting.putIfAbsent(attachment, new Recovery()));
         }

@@ -201,6 +201,9 @@ public interface Parked {
     /** Lists the attachments with entities that wait for an automatic retry, under a schedule of {@code retries} intervals. */
     List<Waiting> waiting(int retries, Duration staleAfter);
 
+    /** Returns the numbers of the attachments of {@link #waiting}, without the cost of counting their entities. */
+    List<Integer> waitingAttachments(int retries, Duration staleAfter);
+
     /** Returns whether an entity that has just failed waits for an automatic retry, by the rule of {@link #retryTransient}. */
     boolean isWaiting(Attachment attachment, long entityNo, int retries);
 

@@ -221,6 +221,11 @@ final class MemoryParked implements Parked {
     }
 
     @Override
+    public List<Integer> waitingAttachments(int retries, Duration staleAfter) {
+        return waiting(retries, staleAfter).stream().map(Waiting::attachment).toList();
+    }
+
+    @Override
     public int retryDead(String queue, List<Duration> schedule, int limit) {
         return nodeConnection.write(() -> {
             int requeued = 0;

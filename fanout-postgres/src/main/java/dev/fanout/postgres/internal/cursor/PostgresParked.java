@@ -297,6 +297,16 @@ public final class PostgresParked implements Parked {
     }
 
     @Override
+    public List<Integer> waitingAttachments(int retries, Duration staleAfter) {
+        return connectionRunner.autocommit("finding entities that wait for a retry", connection -> {
+            try (NamedStatement call = statements.prepare(connection, "cursor/find-waiting-attachments")) {
+                call.set("retries", retries).set("stale_micros", EventRowMapper.micros(staleAfter));
+                return call.results().all(row -> row.getInt(1));
+            }
+        });
+    }
+
+    @Override
     public boolean isWaiting(Attachment attachment, long entityNo, int retries) {
         return connectionRunner.autocommit("reading a parked entity's retries", connection -> {
             try (NamedStatement call = statements.prepare(connection, "jdbc/plan-by-index", "cursor/is-waiting")) {
@@ -327,13 +337,14 @@ public final class PostgresParked implements Parked {
     private int retry(Attachment attachment, List<Duration> schedule, @Nullable Duration staleAfter, int limit) {
         return connectionRunner.autocommit("retrying parked entities", connection -> {
             long requested;
-            try (PreparedStatement statement = prepareRetry(connection, "cursor/retry-parked")) {
-                Parameters.of(statement)
-                        .add(micros(schedule))
-                        .add(staleAfter == null ? null : Long.toString(EventRowMapper.micros(staleAfter)))
-                        .add(attachment.no())
-                        .add(limit);
-                requested = MultiResults.of(statement).skip(1).number();
+            try (NamedStatement call = statements.prepare(connection, "jdbc/plan-by-index", "cursor/retry-parked")) {
+                call.set("micros", micros(schedule))
+                        .set(
+                                "stale_micros",
+                                staleAfter == null ? null : Long.toString(EventRowMapper.micros(staleAfter)))
+                        .set("attachment", attachment.no())
+                        .set("limit", limit);
+                requested = call.results().skip(1).number();
             }
             if (requested > 0) {
                 notifyOwners(connection);
@@ -431,15 +442,9 @@ public final class PostgresParked implements Parked {
     @Override
     public List<ParkedEntity> list(Attachment attachment, int limit) {
         return connectionRunner.autocommit("listing parked entities", connection -> {
-            try (NamedStatement call = statements.prepare(connection, "cursor/list-parked")) {
+            try (NamedStatement call = statements.prepare(connection, "jdbc/plan-by-index", "cursor/list-parked")) {
                 call.add(attachment.no()).add(limit);
-                try (ResultSet rows = call.executeQuery()) {
-                    List<ParkedEntity> parked = new ArrayList<>();
-                    while (rows.next()) {
-                        parked.add(entity(rows));
-                    }
-                    return parked;
-                }
+                return call.results().skip(1).all(PostgresParked::entity);
             }
         });
     }

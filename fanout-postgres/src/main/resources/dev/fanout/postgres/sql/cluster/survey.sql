@@ -9,7 +9,7 @@
 -- `epoch`, or a child whose kind has changed, with `flag` set.
 -- Parameters: none
 -- Reads: node, lease, stream, attachment, rebuild, rebuild_request, incarnation, erasure_counter, rate_limit, event_discard (all small); log, one backward probe of
---   the primary key per partition; parked_entity by parked_entity_wish, which holds only open requests; queue_behind by
+--   the primary key per partition; parked_entity by parked_entity_wish, one probe per partition with requests; queue_behind by
 --   queue_behind_asked, which holds only instances that are catching up · Locks: nothing
 -- MUST be one statement, so that a lease is never seen without its node, nor an attachment without the tokens raised
 -- with it. A lease with token 0 was never taken.
@@ -76,7 +76,15 @@ union all
 select 'rates', null, (${include:rate-limit-stamp}), null, null, 0, null, null, false
 union all
 select 'asked', b.attachment, null, null, null, b.partition, null, null, false
-  from (select distinct p.attachment, p.partition from ${schema}.parked_entity p where p.wish is not null
+  from ((with recursive asked (attachment, partition) as (
+             (select p.attachment, p.partition from ${schema}.parked_entity p where p.wish is not null order by 1, 2 limit 1)
+             union all
+             select n.attachment, n.partition
+               from asked k
+              cross join lateral (select p.attachment, p.partition from ${schema}.parked_entity p
+                                   where p.wish is not null and (p.attachment, p.partition) > (k.attachment, k.partition)
+                                   order by 1, 2 limit 1) n)
+         select attachment, partition from asked)
         union
         select d.attachment, d.partition from ${schema}.event_discard d
          where not d.accepted and d.epoch = (select a.epoch from ${schema}.attachment a where a.no = d.attachment)

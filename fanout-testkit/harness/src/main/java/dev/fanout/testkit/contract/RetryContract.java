@@ -137,7 +137,7 @@ abstract class RetryContract<T> extends QueueFixture<T> {
                 .extracting(request -> request.entity().id())
                 .containsExactly("b");
         assertThat(retries.retryParked(queue, ALWAYS, 9)).isZero();
-        assertThat(retries.waiting(9, HOUR)).isEmpty();
+        assertThat(waiting(9, HOUR)).isEmpty();
     }
 
     @Test
@@ -199,14 +199,14 @@ abstract class RetryContract<T> extends QueueFixture<T> {
         Parked retries = store.parked();
         park("a", 1, 0, true, true);
         park("b", 1, 0, true);
-        assertThat(retries.waiting(2, HOUR)).containsExactly(new Waiting(queue.no(), 1, 1));
+        assertThat(waiting(2, HOUR)).containsExactly(new Waiting(queue.no(), 1, 1));
         assertThat(retries.retryTransient(queue, List.of(HOUR), HOUR, 9)).isZero();
         assertThat(retries.retryTransient(queue, ONCE, HOUR, 9)).isOne();
         assertThat(requests()).containsExactly("REQUEUE a");
 
         park("a", 1, 1, true, true);
-        assertThat(retries.waiting(2, HOUR)).hasSize(1);
-        assertThat(retries.waiting(1, HOUR)).isEmpty();
+        assertThat(waiting(2, HOUR)).hasSize(1);
+        assertThat(waiting(1, HOUR)).isEmpty();
         assertThat(retries.retryTransient(queue, ONCE, HOUR, 9)).isZero();
         assertThat(retries.retryTransient(queue, ALWAYS, HOUR, 9)).isZero();
 
@@ -218,18 +218,18 @@ abstract class RetryContract<T> extends QueueFixture<T> {
     void automatic_retries_end_with_a_rejection_five_other_failures_or_a_long_wait() {
         Parked retries = store.parked();
         park("a", 1, 0, true, true);
-        assertThat(retries.waiting(9, Duration.ZERO)).isEmpty();
+        assertThat(waiting(9, Duration.ZERO)).isEmpty();
         assertThat(retries.retryTransient(queue, ALWAYS, Duration.ZERO, 9)).isZero();
         park("a", 1, 0, false);
         park("a", 1, 0, true);
-        assertThat(retries.waiting(9, HOUR)).isEmpty();
+        assertThat(waiting(9, HOUR)).isEmpty();
 
         park("a", 1, 0, true, true);
         for (int failures = 0; failures < 5; failures++) {
-            assertThat(retries.waiting(9, HOUR)).hasSize(1);
+            assertThat(waiting(9, HOUR)).hasSize(1);
             park("a", 1, 0, true);
         }
-        assertThat(retries.waiting(9, HOUR)).isEmpty();
+        assertThat(waiting(9, HOUR)).isEmpty();
         assertThat(retries.retryTransient(queue, ALWAYS, HOUR, 9)).isZero();
     }
 
@@ -581,7 +581,7 @@ abstract class RetryContract<T> extends QueueFixture<T> {
         parkForInstance();
         List<Duration> one = List.of(Duration.ZERO);
 
-        assertThat(retries.waiting(1, HOUR)).containsExactly(new Parked.Waiting(queue.no(), 1, 0));
+        assertThat(waiting(1, HOUR)).containsExactly(new Parked.Waiting(queue.no(), 1, 0));
         assertThat(retries.takeWaitingInstanceEntities(QUEUE, one, Duration.ZERO, true, 9))
                 .isEmpty();
         assertThat(retries.takeWaitingInstanceEntities(QUEUE, List.of(HOUR), HOUR, true, 9))
@@ -592,7 +592,7 @@ abstract class RetryContract<T> extends QueueFixture<T> {
                 .hasSize(1);
         assertThat(retries.takeWaitingInstanceEntities(QUEUE, one, HOUR, false, 9))
                 .isEmpty();
-        assertThat(retries.waiting(1, HOUR)).isEmpty();
+        assertThat(waiting(1, HOUR)).isEmpty();
 
         store.boundedUnparking().unparkOnSchedule(QUEUE, ID, AppendBuilder.asset("a"));
         assertThat(store.queues().blocks().of(QUEUE, 0)).singleElement().matches(Block::requeued);
@@ -804,5 +804,13 @@ abstract class RetryContract<T> extends QueueFixture<T> {
                 .map(request -> request.wish() + " " + request.entity().id()
                         + (request.wish() == Action.DISCARD ? " " + request.upTo() : ""))
                 .toList();
+    }
+
+    /** Also checks that the query without counts finds the same attachments. */
+    private List<Waiting> waiting(int intervals, Duration staleAfter) {
+        List<Waiting> counted = store.parked().waiting(intervals, staleAfter);
+        assertThat(store.parked().waitingAttachments(intervals, staleAfter))
+                .isEqualTo(counted.stream().map(Waiting::attachment).toList());
+        return counted;
     }
 }

@@ -12,15 +12,24 @@ import dev.fanout.Fanout;
 import dev.fanout.Inspector.Delivery;
 import dev.fanout.Inventory;
 import dev.fanout.Outcome;
+import dev.fanout.ParkedEntity;
 import dev.fanout.Settings;
 import dev.fanout.Verified;
+import dev.fanout.internal.bridge.DeliveryTrace;
 import dev.fanout.internal.bridge.EngineAccess;
 import dev.fanout.internal.store.Cursors.ParkedRecord;
+import dev.fanout.internal.store.Layout.Attachment;
+import dev.fanout.internal.store.Parked;
+import dev.fanout.internal.store.Storage;
+import dev.fanout.postgres.PostgresStore;
 import dev.fanout.postgres.tests.kit.Engines;
 import dev.fanout.postgres.tests.kit.InstalledPostgres;
 import dev.fanout.testkit.EmbeddedPostgres;
 import dev.fanout.testkit.TestDatabase;
 import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -45,6 +54,11 @@ class RecoveryCostTest {
 
     private static final String BUFFERS = "shared_blks_hit + shared_blks_read";
     private static final String STATEMENTS = "calls";
+
+    private static final Duration DAY = Duration.ofDays(1);
+    private static final List<Duration> SCHEDULE = List.of(Duration.ofHours(1), Duration.ofHours(2));
+    private static final String WAITING =
+            "retryable_attempt = attempts, automatic_attempt = attempts, scheduled_retries = entity_no % 2";
 
     private static EmbeddedPostgres server;
 
@@ -104,6 +118,78 @@ class RecoveryCostTest {
         assertThat(paused).isLessThanOrEqualTo(many + 1_000);
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void a_trace_reads_a_long_history_by_the_page(boolean applied) throws Exception {
+        addAuditChild();
+        add(1, 2);
+        extend(1, 1_000, "assets");
+        extend(2, 10_000, "assets");
+        if (applied) {
+            database.execute("insert into fanout.gate (attachment, entity_no, version) select a.no, e.no, e.version"
+                    + " from fanout.attachment a, fanout.entity e where a.child = 'search'");
+        } else {
+            database.execute(
+                    "insert into fanout.log select streams[1], 0, row_number() over (order by seq) - 1, seq, now()"
+                            + " from fanout.event where version <= 50");
+        }
+        List<Long> costs = new ArrayList<>();
+
+        for (int entity : List.of(1, 1, 2)) {
+            costs.add(cost(
+                    "long trace",
+                    BUFFERS,
+                    () -> assertThat(DeliveryTrace.read(fanout.inspect(), asset(entity)))
+                            .extracting(DeliveryTrace::nextVersion)
+                            .containsExactly(applied ? 0L : 1L)));
+        }
+
+        assertThat(costs.get(2)).isLessThan(costs.get(1) * 3 / 2);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1, 200})
+    void a_trace_finds_a_child_that_only_older_events_concern(int backlog) {
+        addAuditChild();
+        add(1, 1 + backlog);
+        extend(1, 150, "assets");
+        extend(1, 151, "audit");
+        extend(1, 300, "assets");
+        if (backlog == 0) {
+            database.execute("insert into fanout.gate (attachment, entity_no, version) select a.no, e.no, 151"
+                    + " from fanout.attachment a, fanout.entity e where a.child = 'auditor'");
+        } else {
+            database.execute("""
+                    insert into fanout.log
+                    select s.no, 0, row_number() over (order by e.seq) - 1, e.seq, now()
+                      from fanout.event e join fanout.entity t on t.no = e.entity_no, fanout.stream s
+                     where s.name = 'audit' and (t.id <> '1' or e.version = 151)""");
+        }
+
+        assertThat(DeliveryTrace.read(fanout.inspect(), asset(1)).get(0))
+                .returns("auditor", trace -> trace.delivery().child())
+                .returns(backlog == 0 ? 0L : 151L, DeliveryTrace::nextVersion);
+    }
+
+    private void addAuditChild() {
+        fanout.close();
+        fanout = Engines.on(pool).stream("audit", stream -> stream.entities("entry"))
+                .child("auditor", child -> child.of("audit").projection(event -> Outcome.applied()))
+                .build();
+        assertThat(fanout.children().parked("auditor")).isEmpty();
+    }
+
+    /** Appends events of 1 kB to an entity, up to a version. */
+    private void extend(int entity, int version, String stream) {
+        database.execute("""
+                insert into fanout.event (entity_no, version, id, size, deleted, type, streams, payload)
+                select t.no, v, gen_random_uuid(), 1000, false, 'saved', array(select no from fanout.stream where name = ?),
+                       jsonb_build_object('text', repeat('x', 990))
+                  from fanout.entity t, generate_series(t.version + 1, ?) v where t.id = ?""", stream, version, Integer.toString(entity));
+        database.execute("update fanout.entity set version = ? where id = ?", version, Integer.toString(entity));
+        database.execute("analyze fanout.event");
+    }
+
     private long trace(int entity, Delivery.State expected) throws Exception {
         return cost(
                 "trace",
@@ -128,16 +214,103 @@ class RecoveryCostTest {
         assertThat(cost("page", BUFFERS, page)).isLessThan(few * 3 / 2);
     }
 
+    @Test
+    void listing_the_oldest_parked_entities_and_selecting_one_cost_the_same_among_ten_times_as_many() throws Exception {
+        Storage<Connection> store = Storage.of(PostgresStore.of(pool));
+        Attachment child = store.leases().survey().layout().attachments().get(0);
+
+        assertIndependentOfParked("", () -> {
+            assertThat(store.parked().list(child, 20)).hasSize(20);
+            return assertThat(store.parked().select(child, null, asset(7), Instant.MAX, Instant.MAX))
+                    .hasSize(1);
+        });
+    }
+
+    @Test
+    @Tag("core")
+    void a_poll_for_retries_costs_the_same_beside_ten_times_as_many_waiting_entities() throws Exception {
+        Storage<Connection> store = Storage.of(PostgresStore.of(pool));
+        Attachment child = store.leases().survey().layout().attachments().get(0);
+        Parked parked = store.parked();
+
+        assertIndependentOfParked(WAITING, () -> {
+            assertThat(parked.waitingAttachments(SCHEDULE.size(), DAY)).containsExactly(child.no());
+            assertThat(parked.retryTransient(child, SCHEDULE, DAY, 5_000)).isZero();
+            return assertThat(parked.retryParked(child, SCHEDULE, 5_000)).isZero();
+        });
+    }
+
+    @Test
+    void a_node_finds_requests_at_the_same_cost_among_ten_times_as_many() throws Exception {
+        Storage<Connection> store = Storage.of(PostgresStore.of(pool));
+        Attachment child = store.leases().survey().layout().attachments().get(0);
+
+        assertIndependentOfParked(WAITING + ", wish = 'REQUEUE', wish_up_to = 0, asked_at = now()", () -> {
+            store.leases().survey();
+            assertThat(store.parked().waitingAttachments(SCHEDULE.size(), DAY)).containsExactly(child.no());
+            return assertThat(store.parked().requests(child, 0, 8)).hasSize(8);
+        });
+    }
+
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void requests_read_parked_entities_in_batches(boolean requeue) throws Exception {
+    void due_entities_are_retried_with_and_without_their_index(boolean indexed) {
+        Storage<Connection> store = Storage.of(PostgresStore.of(pool));
+        Attachment child = store.leases().survey().layout().attachments().get(0);
+        add(1, 100);
+        parkAll();
+        database.execute(
+                "update fanout.parked_entity set " + WAITING + ", last_tried_at = now() - interval '90 minutes'");
+        if (!indexed) {
+            database.execute("drop index fanout.parked_entity_retry");
+        }
+
+        assertThat(store.parked().retryTransient(child, SCHEDULE, DAY, 20)).isEqualTo(20);
+        assertThat(store.parked().retryTransient(child, SCHEDULE, DAY, 99)).isEqualTo(30);
+        assertThat(store.parked().retryParked(child, List.of(Duration.ofHours(1)), 99))
+                .isEqualTo(50);
+    }
+
+    /** Compares the buffers of some work beside 1,000 and 10,000 parked entities, whose columns get the given values. */
+    private void assertIndependentOfParked(String assignments, Callable<?> work) throws Exception {
+        List<Long> costs = new ArrayList<>();
+        for (int entities : List.of(1_000, 10_000)) {
+            add(costs.isEmpty() ? 1 : 1_001, entities);
+            parkAll();
+            if (!assignments.isEmpty()) {
+                database.execute("update fanout.parked_entity set " + assignments);
+            }
+            database.execute("vacuum fanout.parked_entity");
+            work.call();
+            costs.add(cost("beside " + entities, BUFFERS, work));
+        }
+        assertThat(costs.get(1)).isLessThan(2 * costs.get(0));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"discard", "requeue", "requeue in transactions"})
+    void a_request_takes_less_than_a_statement_per_entity(String action) throws Exception {
+        boolean requeue = action.startsWith("requeue");
+        String name = action.endsWith("transactions") ? "ledger" : CHILD;
+        if (!name.equals(CHILD)) {
+            fanout.close();
+            fanout = Engines.on(pool)
+                    .settings(Settings.defaults())
+                    .child(name, child -> child.of(Engines.STREAM).transactional((event, tx) -> Outcome.applied()))
+                    .build();
+            assertThat(fanout.children().parked(name)).isEmpty();
+        }
         add(1, 1_000);
         parkAll();
 
-        long statements = cost(requeue ? "requeue" : "discard", STATEMENTS, () -> {
+        database.execute(
+                "delete from fanout.parked_entity where attachment in (select no from fanout.attachment where child <> ?)",
+                name);
+
+        long statements = cost(action, STATEMENTS, () -> {
             long requested = requeue
-                    ? fanout.children().requeue(CHILD)
-                    : fanout.children().discard(CHILD);
+                    ? fanout.children().requeue(name)
+                    : fanout.children().discard(name);
             fanout.start();
             await().atMost(Engines.PATIENCE)
                     .until(() -> database.number("select count(*) as unmeasured from fanout.parked_entity") == 0);
@@ -150,10 +323,37 @@ class RecoveryCostTest {
                                 "select coalesce(sum(calls), 0)::bigint from pg_stat_statements where query ~ 'fanout read-parked-events '"))
                 .as("reads of a single entity")
                 .isLessThan(500);
-        // Calls share a checkpoint only for a short time, so the total of a requeue depends on the machine's speed.
-        if (!requeue) {
-            assertThat(statements).isLessThan(1_000);
-        }
+        assertThat(statements).isLessThan(1_000);
+    }
+
+    @Test
+    void a_requeued_entity_that_fails_in_a_shared_transaction_stays_parked_alone() {
+        fanout.close();
+        database.execute("create table ledger (id text primary key check (id not like '%00'))");
+        fanout = Engines.on(pool)
+                .child(
+                        "ledger",
+                        child -> child.of(Engines.STREAM).transactional((event, tx) -> {
+                            try (PreparedStatement insert = tx.prepareStatement("insert into ledger values (?)")) {
+                                insert.setString(1, event.entity().id());
+                                insert.execute();
+                            }
+                            return Outcome.applied();
+                        }))
+                .build();
+        assertThat(fanout.children().parked("ledger")).isEmpty();
+        add(1, 350);
+        parkAll();
+
+        fanout.children().requeue("ledger");
+        fanout.start();
+        await().atMost(Engines.PATIENCE)
+                .until(() -> database.number("select count(*) from fanout.parked_entity where wish is not null") == 0);
+
+        assertThat(database.number("select count(*) from ledger")).isEqualTo(347);
+        assertThat(fanout.children().parked("ledger"))
+                .extracting(ParkedEntity::entity)
+                .containsExactlyInAnyOrder(asset(100), asset(200), asset(300));
     }
 
     @Test
