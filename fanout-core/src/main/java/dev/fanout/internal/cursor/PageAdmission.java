@@ -42,13 +42,19 @@ record PageAdmission(
     /** A tenant is noisy if it has more events than a batch's size divided by this. */
     private static final int NOISY_DIVISOR = 8;
 
+    /** A failing tenant needs only enough events in a full window to show that it has recovered. */
+    private static final int PROBES_PER_TENANT = 8;
+
+    /** Failing tenants fill the window up to this many batches, which leaves room for the others. */
+    static final double MAX_LOAD_OF_FAILING = 1.1;
+
     /** Which records to admit, apart from those of failing entities and those that follow a skipped one. */
     enum Mode {
         /** All, up to a batch. */
         FILL,
         /** Those of entities that have few events in the window. */
         OTHER_ENTITIES,
-        /** Those of tenants that have few events in the window. */
+        /** Those of tenants that have few events in the window. A failing tenant may have fewer still. */
         QUIET_TENANTS,
         /**
          * Records that were skipped earlier, and that must be delivered before events that are already in the window,
@@ -119,6 +125,7 @@ record PageAdmission(
         double load = mode == Mode.FILL ? 1 : MAX_LOAD;
         double records = window.freeRecords(load);
         double bytes = window.freeBytes(load);
+        double recordsOfFailing = Math.max(1, window.freeRecords(MAX_LOAD_OF_FAILING));
         boolean hasFailures = mode != Mode.RETRY && retryTracker.size() > 0;
         Map<Object, Integer> counts = new HashMap<>();
         for (LogRecord record : window.unknown(page)) {
@@ -136,7 +143,10 @@ record PageAdmission(
                 window.typesAccepted().addTenant(record);
                 skipped.skipEntity(record);
             } else if (mode == Mode.QUIET_TENANTS
-                    && counts.merge(tenant, 1, Integer::sum) + window.firstAttempts(tenant) > noisy) {
+                    && counts.merge(tenant, 1, Integer::sum) + window.firstAttempts(tenant)
+                            > (!window.isFailing(tenant)
+                                    ? noisy
+                                    : chosen.size() < recordsOfFailing ? PROBES_PER_TENANT : 0)) {
                 // The filter may accept a skipped record later, and other tenants must not have passed it by then.
                 window.typesAccepted().addTenant(record);
                 skipped.skipTenant(record);

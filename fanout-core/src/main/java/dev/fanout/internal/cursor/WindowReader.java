@@ -34,12 +34,13 @@ import org.jspecify.annotations.Nullable;
  * the window is at most half full.
  *
  * <p>The window never holds what cannot run. The records of a failing entity are {@linkplain SkippedRecords skipped}, and
- * read again when its retry is due. If the window is full, the reader goes on in three cases, for at most a quarter of
+ * read again when its retry is due. If the window is full, the reader goes on in four cases, for at most a quarter of
  * the worker's time:
  *
  * <ul>
  *   <li>Threads are idle, because a few entities fill the window. It skips those.
  *   <li>Tenants share a slow handler. It skips the noisy ones.
+ *   <li>A tenant's events all fail. It skips that tenant, and the noisy ones.
  *   <li>The oldest events all fail. It skips everything but samples, in case they share a dead endpoint.
  * </ul>
  *
@@ -206,7 +207,18 @@ final class WindowReader {
         if (dispatcher.isStarved()) {
             return Mode.OTHER_ENTITIES;
         }
-        return isShared() ? Mode.QUIET_TENANTS : null;
+        return isShared() || passesFailingTenant() ? Mode.QUIET_TENANTS : null;
+    }
+
+    private boolean passesFailingTenant() {
+        return hasTenants && log.source().canLookAhead() && window.hasFailingTenant() && !dispatcher.isInLogOrder();
+    }
+
+    /** Drops the waiting events of failing tenants, if the window is too full to read those of the others. */
+    void makeRoom() {
+        if (window.load() > OVERFULL && passesFailingTenant()) {
+            window.evictFailingTenants().forEach(skipped::skipTenant);
+        }
     }
 
     private boolean readRetries(long position) {
@@ -274,6 +286,11 @@ final class WindowReader {
 
     private boolean isWanted(Range range, Mode mode) {
         Long entity = range.entityNo();
+        if (mode == Mode.QUIET_TENANTS
+                && window.isFailing(range.tenant())
+                && (window.firstAttempts(range.tenant()) > 0 || window.load() >= PageAdmission.MAX_LOAD_OF_FAILING)) {
+            return false;
+        }
         if (entity == null) {
             return mode != Mode.QUIET_TENANTS || window.firstAttempts(range.tenant()) == 0;
         }
@@ -317,16 +334,25 @@ final class WindowReader {
         if (mode == Mode.FILL || !dispatcher.takeSampleRequest()) {
             return readFront(mode);
         }
-        NextStep next = readFront(Mode.NONE);
+        boolean passes = mode == Mode.QUIET_TENANTS && passesFailingTenant();
+        NextStep next = readFront(passes ? mode : Mode.NONE);
+        if (passes && skipped.size() < maxRanges()) {
+            // A sample must be its entity's first skipped record, which the range of a tenant does not show.
+            catchUp(Mode.NONE, range -> range.entityNo() == null && window.isFailing(range.tenant()));
+        }
         long end = Dispatcher.samplePosition(samples++ / 2, cursor.position(), front);
         Range sample = skipped.last(range -> range.entityNo() != null && isWanted(range, Mode.FILL), end);
         return sample != null && readAgain(List.of(sample), sample.first(), Mode.FILL) ? NextStep.NOW : next;
     }
 
+    private long maxRanges() {
+        return (long) RANGES_PER_RECORD * Math.max(FIRST_PAGE, partition.memory().maxBatchRecords());
+    }
+
     private NextStep readFront(@Nullable Mode mode) {
-        long maxRanges = (long) RANGES_PER_RECORD
-                * Math.max(FIRST_PAGE, partition.memory().maxBatchRecords());
-        if (mode == null || window.rangesAhead() >= maxRanges || (mode != Mode.FILL && skipped.size() >= maxRanges)) {
+        // Skipping a tenant adds only one range.
+        boolean addsRanges = mode != Mode.FILL && mode != Mode.QUIET_TENANTS;
+        if (mode == null || window.rangesAhead() >= maxRanges() || (addsRanges && skipped.size() >= maxRanges())) {
             return NextStep.ON_SIGNAL;
         }
         sizeHistoryPage();

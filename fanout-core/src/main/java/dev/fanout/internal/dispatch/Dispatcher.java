@@ -135,7 +135,10 @@ public final class Dispatcher {
             if (turn == Turn.WAIT) {
                 return null;
             }
-            Call.Kind kind = turn == Turn.RETRY ? Call.Kind.RETRY : kindOfFirstAttempt();
+            // Neither the back-off nor the samples that a failing tenant has caused apply to the others.
+            EntityQueue passing = sampling.isActive() || budget.isBackingOff(now) ? nextBesideFailing() : null;
+            Call.Kind kind =
+                    turn == Turn.RETRY ? Call.Kind.RETRY : passing != null ? Call.Kind.OLDEST : kindOfFirstAttempt();
             Call call = new Call(
                     kind, isolated.getAsBoolean(), now, retryTracker.health().failureSequence());
             call.keepsOrder = keepsOrder();
@@ -146,7 +149,7 @@ public final class Dispatcher {
             } else if ((isInLogOrder() || held != Hold.NONE) && kind == Call.Kind.OLDEST) {
                 takeInLogOrder(call, limit);
             } else {
-                takeFirstAttempts(call, limit);
+                takeFirstAttempts(call, limit, passing);
             }
             window.start(call);
             retryShare.started(call);
@@ -166,10 +169,16 @@ public final class Dispatcher {
         if (window.retries.stream().anyMatch(EntityQueue::isRequested)) {
             budget.skipRetryPause();
         }
+        budget.setOtherTenantWaits(nextBesideFailing() != null);
         boolean hasFirst = window.ready.tenants() > 0;
         boolean yields = retryShare.isUsedUp(permits != Integer.MAX_VALUE, poolLimited, now)
                 && budget.next(hasFirst, false, now) == Turn.FIRST_ATTEMPT;
         return isBlocked() ? Turn.WAIT : budget.next(hasFirst, !yields && hasRetry(), now);
+    }
+
+    private @Nullable EntityQueue nextBesideFailing() {
+        EntityQueue next = window.ready.nextBesideFailing();
+        return next == null || isInLogOrder() || held != Hold.NONE ? null : next;
     }
 
     private boolean hasRetry() {
@@ -215,13 +224,14 @@ public final class Dispatcher {
         return sampledLast ? Call.Kind.SAMPLE : Call.Kind.OLDEST;
     }
 
-    private void takeFirstAttempts(Call call, int limit) {
-        EntityQueue owed = trailingTenant == null ? null : window.ready.next(trailingTenant);
+    /** With an entity that is {@code passing} a failing tenant, the call has only events of that entity's tenant. */
+    private void takeFirstAttempts(Call call, int limit, @Nullable EntityQueue passing) {
+        EntityQueue owed = passing != null || trailingTenant == null ? passing : window.ready.next(trailingTenant);
         trailingTenant = null;
-        EntityQueue entity =
-                sampledLast ? window.ready.sample(samples++) : owed != null ? owed : window.ready.next(null);
-        if (entity != null && (sampledLast || target.isConcurrent())) {
-            takeRun(call, entity, sampledLast ? 1 : limit);
+        boolean isSample = call.kind == Call.Kind.SAMPLE;
+        EntityQueue entity = isSample ? window.ready.sample(samples++) : owed != null ? owed : window.ready.next(null);
+        if (entity != null && (isSample || target.isConcurrent())) {
+            takeRun(call, entity, isSample ? 1 : limit);
             window.ready.served(entity);
             return;
         }
@@ -328,6 +338,9 @@ public final class Dispatcher {
             if (!logOrder.isStrict()) {
                 sampling.ended(call, succeeded, evidence == Evidence.FAILURE, othersWait, now);
             }
+            if (evidence == Evidence.FAILURE && !call.isRetry()) {
+                recordFailedTenant(call, result);
+            }
             Turn turn = call.isRetry() ? Turn.RETRY : Turn.FIRST_ATTEMPT;
             budget.ended(turn, call.entities.size(), evidence, window.ready.entities() > 0, call.begun, now);
             retryShare.ended(call, poolLimited, now);
@@ -349,6 +362,17 @@ public final class Dispatcher {
             }
             retryTracker.health().recovered(now);
             return OptionalInt.of(retries);
+        }
+    }
+
+    /** A call that has failed as a whole counts against no tenant. Smaller calls repeat its events. */
+    private void recordFailedTenant(Call call, DeliveryResult result) {
+        String tenant = SkippedRecords.tenantOf(call.slots.get(result.acknowledged()).record);
+        if (!window.ready.isFailing(tenant)) {
+            budget.otherTenantFailed();
+        }
+        if (call.slots.size() == 1 || !result.failedAsWhole()) {
+            window.ready.failed(tenant);
         }
     }
 
@@ -381,6 +405,7 @@ public final class Dispatcher {
                     retryTracker.succeeded(slot.record.entityNo(), call.failureSequence);
                 }
                 succeeded = true;
+                window.ready.succeeded(SkippedRecords.tenantOf(slot.record));
             }
             if (call.isRetry()) {
                 retryTracker.drop(slot.record.entityNo());

@@ -4,6 +4,7 @@ package dev.fanout.internal.dispatch;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
@@ -17,8 +18,17 @@ import org.jspecify.annotations.Nullable;
  * Orders the entities that are ready for a first attempt. A tenant's entities are in log order, which lets the cursor
  * follow closely. Tenants take turns by stride scheduling, and one with more than half of all events gets only every
  * second turn. Not thread-safe.
+ *
+ * <p>A tenant is <em>failing</em> from its second failed first attempt in a row until one of its events succeeds. That only
+ * lets the other tenants pass its backlog, and has no effect on what is parked.
  */
 final class ReadyQueue {
+
+    /** One failure may be a poison event. */
+    private static final int FAILURES_IN_A_ROW = 2;
+
+    /** A tenant may never succeed again, so the one whose failures began first is forgotten beyond this number. */
+    private static final int MAX_FAILED_TENANTS = 1_024;
 
     private static final Comparator<EntityQueue> BY_RANK =
             (a, b) -> a.rank == b.rank ? Long.compare(a.entityNo, b.entityNo) : Long.compare(a.rank, b.rank);
@@ -28,6 +38,9 @@ final class ReadyQueue {
             new TreeSet<>((a, b) -> a.turn == b.turn ? Long.compare(b.no, a.no) : Long.compare(a.turn, b.turn));
 
     private final Map<String, Tenant> tenants = new HashMap<>();
+
+    /** The failed first attempts of each tenant since its last success. */
+    private final Map<String, Integer> failures = new LinkedHashMap<>();
 
     /** The entities of all tenants. It is kept only once {@link #oldest} needs it. */
     private @Nullable NavigableSet<EntityQueue> all;
@@ -152,6 +165,39 @@ final class ReadyQueue {
     EntityQueue next(@Nullable String name) {
         Tenant tenant = name != null ? tenants.get(name) : turns.isEmpty() ? null : turns.first();
         return tenant == null || !mayRun(tenant) ? null : tenant.ready.first();
+    }
+
+    void failed(String name) {
+        failures.merge(name, 1, (before, one) -> Math.min(FAILURES_IN_A_ROW, before + one));
+        if (failures.size() > MAX_FAILED_TENANTS) {
+            failures.remove(failures.keySet().iterator().next());
+        }
+    }
+
+    void succeeded(String name) {
+        failures.remove(name);
+    }
+
+    boolean isFailing(String name) {
+        return failures.getOrDefault(name, 0) == FAILURES_IN_A_ROW;
+    }
+
+    /** Returns whether a failing tenant has events. */
+    boolean hasFailing() {
+        return !failures.isEmpty() && failures.keySet().stream().anyMatch(name -> isFailing(name) && events(name) > 0);
+    }
+
+    /** Returns the next entity of a tenant that is not failing, if there is one and a failing tenant has events too. */
+    @Nullable
+    EntityQueue nextBesideFailing() {
+        if (!hasFailing()) {
+            return null;
+        }
+        return turns.stream()
+                .map(tenant -> tenant.ready.first())
+                .filter(entity -> !isFailing(entity.tenant))
+                .findFirst()
+                .orElse(null);
     }
 
     /** Returns the n-th sample of the entities. The queue must not be empty. */

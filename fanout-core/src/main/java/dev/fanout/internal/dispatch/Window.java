@@ -307,6 +307,18 @@ public final class Window {
         }
     }
 
+    /** Drops the events of failing tenants that are ready for a first attempt, and returns them. */
+    public synchronized List<LogRecord> evictFailingTenants() {
+        List<LogRecord> evicted = new ArrayList<>();
+        for (EntityQueue entity : List.copyOf(entities.values())) {
+            boolean isFirst = entity.state == State.READY && entity.turn == Turn.FIRST_ATTEMPT;
+            if (isFirst && entity.redeliveredVersion == 0 && ready.isFailing(entity.tenant)) {
+                evicted.addAll(evict(entity.entityNo));
+            }
+        }
+        return evicted;
+    }
+
     /** Drops all waiting events. */
     public synchronized void evictAll() {
         List.copyOf(entities.keySet()).forEach(this::evict);
@@ -502,6 +514,16 @@ public final class Window {
 
     public synchronized int firstAttempts(String tenant) {
         return ready.events(tenant) - retriesByTenant.getOrDefault(tenant, 0);
+    }
+
+    /** Returns whether a tenant's last first attempts have failed, and none of its events has succeeded since. */
+    public synchronized boolean isFailing(String tenant) {
+        return ready.isFailing(tenant);
+    }
+
+    /** Returns whether a failing tenant has unsettled events. */
+    public synchronized boolean hasFailingTenant() {
+        return ready.hasFailing();
     }
 
     /** Returns whether an entity has an event that is not saved. */

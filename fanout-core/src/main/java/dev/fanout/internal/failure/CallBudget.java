@@ -17,6 +17,9 @@ import java.time.Duration;
  * row, the pause before the n-th further call is (n/100)² times {@code retryBackoff}, and at most ten times. With the
  * default that allows about 120 calls in the first minute, and six a minute after an hour. First attempts and retries
  * are counted apart, so that entities that are known to fail do not delay a new one.
+ *
+ * <p>For the same reason, a tenant that is not failing waits only for the failures of such tenants. Its calls still count as
+ * first attempts, so in an outage they replace the probes of the failing tenants instead of adding to them.
  */
 public final class CallBudget {
 
@@ -58,7 +61,9 @@ public final class CallBudget {
     private final double maxPauseNanos;
     private final Breaker firstAttempts = new Breaker();
     private final Breaker retries = new Breaker();
+    private final Breaker otherTenants = new Breaker();
 
+    private boolean otherTenantWaits;
     private int runningRetries;
     private int credit;
     private long creditFrom;
@@ -79,7 +84,7 @@ public final class CallBudget {
 
     /** Chooses the next call, given which kinds are ready. */
     public Turn next(boolean hasFirstAttempt, boolean hasRetry, long now) {
-        boolean mayBegin = hasFirstAttempt && firstAttempts.remaining(now) <= 0;
+        boolean mayBegin = hasFirstAttempt && firstAttemptIn(now) <= 0;
         boolean mayRetry = hasRetry && retries.remaining(now) <= 0;
         // A retry's failure would not count before another call has succeeded.
         boolean yields = mayBegin && firstAttempts.failures == 1 && firstAttempts.paused;
@@ -95,11 +100,30 @@ public final class CallBudget {
 
     /** After {@link Turn#WAIT}, returns the nanoseconds until time alone may change that; {@link Long#MAX_VALUE} for never. */
     public long nextTurnIn(boolean hasFirstAttempt, boolean hasRetry, long now) {
-        long first = hasFirstAttempt ? firstAttempts.remaining(now) : Long.MAX_VALUE;
+        long first = hasFirstAttempt ? firstAttemptIn(now) : Long.MAX_VALUE;
         long onReserve = runningRetries >= reserved ? Long.MAX_VALUE : Math.min(restUntil - now, contendedUntil - now);
         long onCredit = credit > 0 ? creditFrom - now : Long.MAX_VALUE;
         long retry = hasRetry ? Math.max(retries.remaining(now), Math.min(onReserve, onCredit)) : Long.MAX_VALUE;
         return Math.max(0, Math.min(first, retry));
+    }
+
+    private long firstAttemptIn(long now) {
+        return Math.min(firstAttempts.remaining(now), otherTenantWaits ? otherTenants.remaining(now) : Long.MAX_VALUE);
+    }
+
+    /** Sets whether, beside a failing tenant, one that is not failing has a first attempt ready. */
+    public void setOtherTenantWaits(boolean waits) {
+        otherTenantWaits = waits;
+    }
+
+    /** Returns whether first attempts pause, apart from those of such a tenant. */
+    public boolean isBackingOff(long now) {
+        return firstAttempts.remaining(now) > 0;
+    }
+
+    /** Records that a failed first attempt was not that of a failing tenant. */
+    public void otherTenantFailed() {
+        otherTenants.failures++;
     }
 
     /** Returns how many entities a handler of batches may retry in one call. */
@@ -121,6 +145,8 @@ public final class CallBudget {
             credit = Math.max(0, credit - entities);
         } else {
             contendedUntil = now + CONTENTION;
+            otherTenants.startedAt = otherTenantWaits ? now : otherTenants.startedAt;
+            otherTenants.paused |= otherTenantWaits;
         }
     }
 
@@ -133,7 +159,10 @@ public final class CallBudget {
         switch (evidence) {
             case SUCCESS -> targetSucceeded();
             case FAILURE -> breaker(turn).failures++;
-            case REJECTION, NONE -> breaker(turn).paused = false;
+            case REJECTION, NONE -> {
+                breaker(turn).paused = false;
+                otherTenants.paused &= turn == Turn.RETRY;
+            }
         }
         if (turn != Turn.RETRY) {
             return;
@@ -154,6 +183,7 @@ public final class CallBudget {
     public void targetSucceeded() {
         firstAttempts.close();
         retries.close();
+        otherTenants.close();
     }
 
     /**

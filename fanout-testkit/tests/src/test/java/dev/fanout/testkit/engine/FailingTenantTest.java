@@ -1,0 +1,197 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.testkit.engine;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.fanout.Append;
+import dev.fanout.ChildSpec;
+import dev.fanout.ConsumerSpec;
+import dev.fanout.DeliveryContext;
+import dev.fanout.EntityRef;
+import dev.fanout.Event;
+import dev.fanout.Fanout;
+import dev.fanout.FanoutBuilder;
+import dev.fanout.InstanceSpec;
+import dev.fanout.Outcome;
+import dev.fanout.TransactionalProjection;
+import dev.fanout.testkit.memory.MemoryTransaction;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Predicate;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Tenants whose events all fail do not delay the other tenants of their partition. All settings are the defaults. */
+@Tag("long")
+class FailingTenantTest extends VirtualScene {
+
+    enum Handler {
+        PLAIN,
+        CONCURRENT,
+        TRANSACTIONAL,
+        LIST,
+        QUEUE
+    }
+
+    enum Thrower {
+        CONTEXT,
+        HANDLER
+    }
+
+    private final Map<EntityRef, Long> appendedAt = new HashMap<>();
+    private final Map<EntityRef, Duration> waits = new HashMap<>();
+    private final Set<EntityRef> applied = new HashSet<>();
+    private Predicate<String> fails = tenant -> tenant.startsWith("broken");
+    private int failedCalls;
+
+    @ParameterizedTest(name = "{0}, {1} throws for {2} tenants with {3} events of {4} entities, steady: {5}")
+    @CsvSource({
+        "PLAIN, CONTEXT, 1, 6000, 6000, false",
+        "PLAIN, HANDLER, 1, 6000, 1, false",
+        "PLAIN, HANDLER, 1, 6000, 5, false",
+        "PLAIN, HANDLER, 1, 6000, 6000, true",
+        "CONCURRENT, CONTEXT, 1, 6000, 6000, false",
+        "CONCURRENT, HANDLER, 8, 1500, 1500, false",
+        "TRANSACTIONAL, CONTEXT, 8, 1500, 1500, false",
+        "TRANSACTIONAL, HANDLER, 1, 6000, 6000, false",
+        "LIST, HANDLER, 1, 6000, 6000, false",
+        "LIST, CONTEXT, 3, 2000, 2000, true",
+        "QUEUE, CONTEXT, 1, 6000, 6000, false",
+        "PLAIN, CONTEXT, 1, 60000, 60000, false"
+    })
+    void healthy_tenants_do_not_wait(
+            Handler handler, Thrower thrower, int tenants, int events, int entities, boolean steady) {
+        try (Fanout<MemoryTransaction> fanout = start(handler, thrower)) {
+            int parts = steady ? 100 : 1;
+            for (int part = 0; part < parts; part++) {
+                for (int tenant = 0; tenant < tenants; tenant++) {
+                    append(fanout, "broken-" + tenant, part * events / parts, events / parts, entities);
+                }
+                time.pass(steady ? SECOND : Duration.ZERO);
+            }
+            // The back-off then pauses for seconds.
+            time.pass(MINUTE.multipliedBy(3));
+            append(fanout, "healthy-0", 0, 1, 1);
+            time.pass(SECOND.multipliedBy(2));
+            append(fanout, "healthy-1", 0, 1, 1);
+            time.pass(SECOND);
+
+            assertThat(waits.values())
+                    .hasSize(2)
+                    .allSatisfy(wait -> assertThat(wait).isLessThan(SECOND));
+        }
+    }
+
+    @ParameterizedTest(name = "{0}, {1} tenants with {2} events")
+    @CsvSource({"PLAIN, 1, 6000", "PLAIN, 10, 600", "CONCURRENT, 100, 60", "TRANSACTIONAL, 3000, 2"})
+    void an_outage_of_all_tenants_backs_off_and_ends_by_itself(Handler handler, int tenants, int events) {
+        try (Fanout<MemoryTransaction> fanout = start(handler, Thrower.CONTEXT)) {
+            for (int tenant = 0; tenant < tenants; tenant++) {
+                append(fanout, "broken-" + tenant, 0, events, events);
+            }
+            time.pass(MINUTE);
+            int firstMinute = failedCalls;
+            time.pass(MINUTE.multipliedBy(9));
+
+            assertThat(firstMinute).as("calls in the first minute").isLessThan(500);
+            assertThat(failedCalls).as("calls in ten minutes").isLessThan(800);
+            fails = tenant -> false;
+            time.pass(MINUTE);
+            assertThat(applied.size()).as("applied, and so not parked").isEqualTo(tenants * events);
+        }
+    }
+
+    private Fanout<MemoryTransaction> start(Handler handler, Thrower thrower) {
+        FanoutBuilder<MemoryTransaction> builder = Fanout.builder(connect()).stream(
+                        "assets", stream -> stream.entities("asset"))
+                .child("search", child -> declare(child.of("assets"), handler));
+        if (thrower == Thrower.CONTEXT) {
+            builder.deliveryContext(new DeliveryContext() {
+                @Override
+                public AutoCloseable open(String tenant) {
+                    check(tenant);
+                    return () -> {};
+                }
+
+                @Override
+                public AutoCloseable openForReset() {
+                    return () -> {};
+                }
+            });
+        }
+        Fanout<MemoryTransaction> fanout = builder.build();
+        fanout.start();
+        time.pass(Duration.ofSeconds(5));
+        if (handler == Handler.QUEUE) {
+            fanout.queue("search").register(InstanceSpec.of("broken-0", "all"));
+            for (int i = 0; i < 2; i++) {
+                fanout.queue("search").register(InstanceSpec.of("healthy-" + i, "all"));
+            }
+            fanout.queue("search").consume(ConsumerSpec.of(item -> apply(item.event())));
+        }
+        return fanout;
+    }
+
+    private ChildSpec<MemoryTransaction> declare(ChildSpec<MemoryTransaction> child, Handler handler) {
+        return switch (handler) {
+            case PLAIN -> child.projection(this::apply);
+            case CONCURRENT -> child.projection(this::apply).concurrency(8);
+            case TRANSACTIONAL -> child.transactional((event, tx) -> apply(event));
+            case LIST -> child.transactional(new Lists());
+            case QUEUE -> child.queue();
+        };
+    }
+
+    /** Fails a list as a whole. */
+    private final class Lists implements TransactionalProjection<MemoryTransaction> {
+
+        @Override
+        public Outcome apply(Event event, MemoryTransaction tx) {
+            return FailingTenantTest.this.apply(event);
+        }
+
+        @Override
+        public List<Outcome> apply(List<Event> events, MemoryTransaction tx) {
+            events.forEach(event -> check(event.entity().tenant()));
+            return events.stream().map(event -> apply(event, tx)).toList();
+        }
+    }
+
+    private void check(String tenant) {
+        if (fails.test(tenant)) {
+            failedCalls++;
+            throw new IllegalStateException("no schema for " + tenant);
+        }
+    }
+
+    private Outcome apply(Event event) {
+        check(event.entity().tenant());
+        applied.add(event.entity());
+        Long appended = appendedAt.get(event.entity());
+        if (appended != null) {
+            waits.put(event.entity(), Duration.ofNanos(time.nanoTime() - appended));
+        }
+        return Outcome.applied();
+    }
+
+    private void append(Fanout<MemoryTransaction> fanout, String tenant, int from, int events, int entities) {
+        List<Append> appends = new ArrayList<>();
+        for (int i = from; i < from + events; i++) {
+            EntityRef entity = new EntityRef(tenant, "asset", "a" + i % entities);
+            appends.add(Append.to(entity).eventJson("changed", "{}"));
+            if (tenant.startsWith("healthy")) {
+                appendedAt.put(entity, time.nanoTime());
+            }
+        }
+        try (MemoryTransaction tx = database.begin()) {
+            appends.forEach(append -> fanout.append(tx, append));
+            tx.commit();
+        }
+    }
+}
