@@ -346,7 +346,8 @@ final class WindowReader {
     }
 
     private long maxRanges() {
-        return (long) RANGES_PER_RECORD * Math.max(FIRST_PAGE, partition.memory().maxBatchRecords());
+        return (long) RANGES_PER_RECORD
+                * Math.max(FIRST_PAGE, partition.memory().maxBatchRecords());
     }
 
     private NextStep readFront(@Nullable Mode mode) {

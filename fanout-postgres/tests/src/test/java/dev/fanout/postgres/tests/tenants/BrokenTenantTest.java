@@ -64,7 +64,9 @@ class BrokenTenantTest {
                 Fanout<Connection> fanout = Engines.on(pool)
                         .settings(Settings.defaults().retryBackoffCap(BACKOFF).retryBackoff(BACKOFF))
                         .deliveryContext(context)
-                        .child("told", child -> child.of(Engines.STREAM).transactional((event, tx) -> Outcome.applied()))
+                        .child(
+                                "told",
+                                child -> child.of(Engines.STREAM).transactional((event, tx) -> Outcome.applied()))
                         .build()) {
             fanout.start();
             append(fanout, "broken", BACKLOG);
