@@ -24,6 +24,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -62,8 +63,7 @@ class FailingTenantTest extends VirtualScene {
         "TRANSACTIONAL, HANDLER, 1, 6000, 6000, false",
         "LIST, HANDLER, 1, 6000, 6000, false",
         "LIST, CONTEXT, 3, 2000, 2000, true",
-        "QUEUE, CONTEXT, 1, 6000, 6000, false",
-        "PLAIN, CONTEXT, 1, 60000, 60000, false"
+        "QUEUE, CONTEXT, 1, 6000, 6000, false"
     })
     void healthy_tenants_do_not_wait(
             Handler handler, Thrower thrower, int tenants, int events, int entities, boolean steady) {
@@ -85,6 +85,16 @@ class FailingTenantTest extends VirtualScene {
             assertThat(waits.values())
                     .hasSize(2)
                     .allSatisfy(wait -> assertThat(wait).isLessThan(SECOND));
+        }
+    }
+
+    @Test
+    void nor_behind_a_backlog_of_many_windows() {
+        try (Fanout<MemoryTransaction> fanout = start(Handler.PLAIN, Thrower.CONTEXT)) {
+            append(fanout, "broken-0", 0, 60_000, 60_000);
+            append(fanout, "healthy-0", 0, 1, 1);
+
+            assertThat(time.passUntil(() -> !waits.isEmpty(), HOUR)).isLessThan(SECOND);
         }
     }
 
