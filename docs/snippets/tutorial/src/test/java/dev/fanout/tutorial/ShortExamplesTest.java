@@ -22,6 +22,8 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Properties;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -91,6 +93,27 @@ class ShortExamplesTest {
         assertThat(Files.readString(Path.of("../../reference/upgrading.md")))
                 .contains("This release requires version " + required + ",");
         assertThat(database.number(versions.get(1))).isGreaterThanOrEqualTo(required);
+    }
+
+    @Test
+    void the_changelog_creates_the_indexes_that_a_large_table_lacks(TestDatabase database) throws IOException {
+        try (var fanout = Fanout.builder(PostgresStore.of(database.pool(2))).build()) {
+            fanout.start();
+        }
+        String definitions = "select indexdef from pg_indexes where schemaname = 'fanout' order by 1";
+        List<String> migrated = database.column(definitions);
+        List<MatchResult> statements = Pattern.compile("create index concurrently if not exists (\\w+)[^;]+")
+                .matcher(Files.readString(Path.of("../../CHANGELOG.md")))
+                .results()
+                .toList();
+
+        for (MatchResult statement : statements) {
+            database.execute("drop index fanout." + statement.group(1));
+            database.execute(statement.group());
+        }
+
+        assertThat(statements).isNotEmpty();
+        assertThat(database.column(definitions)).isEqualTo(migrated);
     }
 
     /** Returns the blocks of a language in the guide, the reference and the recipes. */
