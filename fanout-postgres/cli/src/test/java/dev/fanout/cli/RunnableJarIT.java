@@ -93,7 +93,7 @@ class RunnableJarIT {
 
             Process watch = start(environment, "watch --json --interval 50ms");
             try (BufferedReader lines = watch.inputReader(UTF_8)) {
-                assertThat(lines.readLine()).startsWith("{\"status\":\"warning\"");
+                assertThat(lines.readLine()).startsWith("{\"status\":\"critical\"");
             }
             assertThat(watch.waitFor(60, TimeUnit.SECONDS)).isTrue();
             assertThat(watch.exitValue()).isZero();
