@@ -409,7 +409,7 @@ AS $function$
     select p_item.held_at < now() - p_age and p_item.failures = 0 and p_item.cause <> 'deferred by the handler' and p_item.attempts < 32
 $function$;
 
--- function claim_instance (V39, V50, V64, V75)
+-- function claim_instance (V39, V50, V64)
 -- Claims items of one instance in any state. It replaces claim_line, and follows the same protocol.
 -- p_attempts: the number of failures that make an item dead · p_age: see may_retry_early; null for due items only
 -- p_kind: ANY; FIRST for items without a cause; RETRY for items with a cause, except suspects; SUSPECT for RETRY and one suspect.
@@ -417,8 +417,8 @@ $function$;
 -- Returns nothing while another claim reads the instance. MUST NOT wait for any row: the caller holds rows of other instances, and a
 -- transaction that settles items of several instances would deadlock with it.
 -- As in V39, with a probe for each item.
--- As in V50, and keeps the later items of an entity behind a dead item that holds it back.
--- As in V64, at a cost that does not depend on the number of retries. OFFSET and the concatenation keep the subqueries as probes.
+-- As in V50, and keeps the later items of an entity behind a dead item that holds it back. With the indexes of V75, its cost does not
+-- depend on the number of retries. OFFSET and the concatenation keep the subqueries as probes.
 CREATE OR REPLACE FUNCTION fanout.claim_instance(p_instance bigint, p_most integer, p_lease interval, p_attempts integer, p_kind text, p_age interval, OUT instance bigint, OUT no bigint, OUT attempt integer, OUT entity_no bigint, OUT version bigint, OUT failures integer, OUT suspect boolean, OUT early interval)
  RETURNS SETOF record
  LANGUAGE plpgsql

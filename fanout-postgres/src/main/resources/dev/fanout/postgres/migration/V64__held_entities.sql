@@ -89,7 +89,8 @@ create trigger release_entity after delete on ${schema}.queue_held
 grant execute on function ${schema}.holding_items, ${schema}.no_bulk_claims, ${schema}.put_behind, ${schema}.hold_entity,
     ${schema}.release_entity to public;
 
--- As in V50, and keeps the later items of an entity behind a dead item that holds it back.
+-- As in V50, and keeps the later items of an entity behind a dead item that holds it back. With the indexes of V75, its cost does not
+-- depend on the number of retries. OFFSET and the concatenation keep the subqueries as probes.
 create or replace function ${schema}.claim_instance(
         p_instance bigint, p_most integer, p_lease interval, p_attempts integer, p_kind text, p_age interval,
         out instance bigint, out no bigint, out attempt integer, out entity_no bigint, out version bigint,
@@ -104,6 +105,7 @@ declare
     v_count  integer;
     v_died   bigint[];
     v_far    integer;
+    v_from   timestamptz := '-infinity'; -- no held item of p_kind is due earlier; null if none is due
     v_holds  boolean := false; -- whether a dead item may hold back its entity
 begin
     select i.policy, i.in_flight into v_line from ${schema}.queue_instance i where i.no = p_instance and i.removed_at is null;
@@ -159,6 +161,11 @@ begin
         v_holds := exists (select from ${schema}.queue_held h where h.instance = p_instance and h.holds_entity);
     end if;
 
+    if p_kind = 'FIRST' then
+        select min(h.due_at) into v_from from ${schema}.queue_held h
+         where h.instance = p_instance and h.state = 'WAITING' and h.cause is null and h.due_at <= now();
+    end if;
+
     -- 2. Claim held items by due time. In a FIFO instance, claim only the first item of an entity.
     return query
     with due as materialized (
@@ -166,7 +173,7 @@ begin
           from ${schema}.queue_held h
          cross join lateral (select p_kind in ('RETRY', 'SUSPECT') and h.cause = 'its lease was over'
                                     and h.failures >= least(2, p_attempts - 1) as suspect) s
-         where h.instance = p_instance and h.state = 'WAITING'
+         where h.instance = p_instance and h.state = 'WAITING' and h.due_at >= v_from
            and h.due_at <= case when p_age is null then now() else 'infinity' end
            and (h.due_at <= now() or ${schema}.may_retry_early(h, p_age))
            and (p_kind = 'ANY' or (h.cause is null) = (p_kind = 'FIRST'))
@@ -174,9 +181,9 @@ begin
            and (v_line.policy <> 'FIFO'
                 or h.entity_no <> all (v_busy)
                    and not exists (select from ${schema}.queue_held b
-                                    where b.instance = p_instance and b.entity_no = h.entity_no and b.state = 'WAITING' and b.no < h.no)
+                                    where b.instance = p_instance and b.entity_no = h.entity_no and b.state = 'WAITING' and b.no < h.no offset 0)
                    and not exists (select from ${schema}.queue_held b
-                                    where b.instance = p_instance and b.entity_no = h.entity_no and b.state = 'IN_FLIGHT')
+                                    where b.instance = p_instance and b.entity_no = h.entity_no and b.state = 'IN_FLIGHT' offset 0)
                    and not (v_holds and exists (select from ${schema}.holding_items(p_instance, h.entity_no) b where b.no < h.no offset 0)))
          order by h.due_at, h.no limit v_room for no key update skip locked)
     update ${schema}.queue_held h
@@ -199,11 +206,20 @@ begin
             select q.no, q.entity_no
               from ${schema}.next_items(p_instance, 'FIFO', v_flight.floor, 0, pg_catalog.cardinality(v_flight.items) + 4 * v_room + 100) q
              where q.no not in (select unnest(v_flight.items))
+        ), sample as materialized (
+            -- If these are all, they spare the probes for the other entities.
+            select h.entity_no from ${schema}.queue_held h where h.instance = p_instance and h.due_at is not null limit 32
         ), first as materialized (
             -- MUST be locked: the transaction that settles it releases the next item, and has to see the moved ones.
-            select h.entity_no from ${schema}.queue_held h
-             where h.instance = p_instance and h.due_at is not null and h.entity_no in (select l.entity_no from line l)
-               for no key update skip locked
+            select e.entity_no
+              from (select distinct l.entity_no from line l
+                     where (select count(*) from sample) = 32 or l.entity_no in (select s.entity_no from sample s)) e
+             cross join lateral (select k.no from ${schema}.queue_held k
+                                  where k.instance = p_instance and k.entity_no = e.entity_no and k.state <> 'DEAD'
+                                  order by k.no limit 1) n
+             cross join lateral (select from ${schema}.queue_held k
+                                  where k.instance = p_instance and k.no = n.no and k.state || '' in ('WAITING', 'IN_FLIGHT')
+                                    for no key update skip locked) h
         ), dead as materialized (
             select b.entity_no from line l
              cross join lateral (select k.entity_no from ${schema}.queue_held k
@@ -237,7 +253,7 @@ begin
                and (v_line.policy <> 'FIFO'
                     or l.entity_no not in (select unnest(v_busy))
                        and not exists (select from ${schema}.queue_held h
-                                        where h.instance = p_instance and h.entity_no = l.entity_no and h.state <> 'DEAD')
+                                        where h.instance = p_instance and h.entity_no = l.entity_no and h.state <> 'DEAD' offset 0)
                        and not (v_holds and exists (select from ${schema}.holding_items(p_instance, l.entity_no) offset 0)))
              limit v_room
         ), gone as (
