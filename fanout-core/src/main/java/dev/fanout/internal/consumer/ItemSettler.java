@@ -116,8 +116,12 @@ public final class ItemSettler {
      * @param deliveries those since its last requeue
      */
     Holding nextRetry(Claim claim, int deliveries, String cause) {
+        return nextRetry(claim, deliveries, backoff.delay(deliveries), cause);
+    }
+
+    /** As above, with a backoff that several items share. */
+    Holding nextRetry(Claim claim, int deliveries, Duration least, String cause) {
         FailurePolicy policy = retryPolicy.get();
-        Duration least = backoff.delay(deliveries);
         boolean isDeclared = !policy.schedule().isEmpty();
         if (isDeclared && deliveries < settings.attempts()) {
             return Holding.retry(least, cause);

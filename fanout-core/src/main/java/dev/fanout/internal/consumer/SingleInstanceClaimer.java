@@ -61,7 +61,7 @@ final class SingleInstanceClaimer {
     List<Item> claim(ConsumerSpec spec, int most) {
         InstanceQueue named = Objects.requireNonNull(line);
         boolean isRateLimited = itemClaimer.isRateLimited();
-        if (isRateLimited) {
+        if (isRateLimited || retries.hasDue()) {
             inFlightLimit = 0;
         } else {
             NextClaim next = itemClaimer.claimNext(recorder.unsettled(), named, most, spec.lease());

@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.fanout.Append;
 import dev.fanout.Appended;
 import dev.fanout.Applied;
+import dev.fanout.ConsumerSpec;
+import dev.fanout.Outcome;
 import dev.fanout.Queue;
 import dev.fanout.internal.store.Claims;
 import dev.fanout.internal.store.Storage;
@@ -15,6 +17,7 @@ import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.assertj.core.api.SoftAssertions;
 import org.junit.jupiter.api.Tag;
@@ -97,6 +100,54 @@ class QueueRecoveryCostTest extends CostFixture {
             }
         }
         return costs;
+    }
+
+    @Test
+    void a_consumer_drains_requeued_items_in_batches() throws Exception {
+        try (Node node = new Node(1)) {
+            node.register(0, 1, "order");
+            node.insertEntities("dead", 1_000);
+            node.insertDeadItems("dead");
+            node.fanout.queue("jobs0").requeue("i0");
+            node.resetCounts();
+
+            node.consume(0, "i0");
+            node.awaitHandled(1_000);
+
+            Cost cost = node.cost(STATEMENTS, 1_000);
+            assertThat(cost.value()).as("%s", cost).isLessThanOrEqualTo(8);
+        }
+    }
+
+    @Test
+    void healthy_jobs_keep_most_calls_while_every_second_job_fails() throws Exception {
+        try (Node node = new Node(1)) {
+            node.register(0, 1, "order");
+            node.append("order", 2_000);
+            node.awaitItems(2_000);
+            AtomicInteger firstAttempts = new AtomicInteger();
+            AtomicInteger retries = new AtomicInteger();
+            node.resetCounts();
+
+            node.fanout
+                    .queue("jobs0")
+                    .consume(ConsumerSpec.of(item -> {
+                                (item.attempt() == 1 ? firstAttempts : retries).incrementAndGet();
+                                if (Integer.parseInt(item.event().entity().id().substring(1)) % 2 == 1) {
+                                    throw new IllegalStateException("refused");
+                                }
+                                node.handled.release();
+                                return Outcome.applied();
+                            })
+                            .instance("i0")
+                            .concurrency(8));
+            node.awaitHandled(1_000);
+
+            int retried = retries.get();
+            Cost cost = node.cost(STATEMENTS, firstAttempts.get());
+            assertThat(retried).isBetween(1, 500);
+            assertThat(cost.value()).as("%s", cost).isLessThanOrEqualTo(8);
+        }
     }
 
     private static void drainEight(Queue queue) {

@@ -255,8 +255,8 @@ enum BrokenEngine {
     ITEM_FAILURE_HIDDEN(
             "a consumer does not store a failure that it does not count",
             "dev.fanout.internal.consumer.OutcomeRecorder",
-            "failureBackoff.delay(deliveries), cause);",
-            "failureBackoff.delay(deliveries), null);"),
+            "Holding.retry(delay, cause);",
+            "Holding.retry(delay, null);"),
     EXHAUSTED_ITEM_OVERTAKEN(
             "a queue delivers an entity's later event although the retries of an earlier one have ended",
             "dev.fanout.testkit.memory.ClaimTable",
