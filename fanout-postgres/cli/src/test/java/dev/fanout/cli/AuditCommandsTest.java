@@ -183,7 +183,7 @@ class AuditCommandsTest {
             database.execute("grant select on all tables in schema fanout to " + role);
             Map<String, String> reader =
                     Map.of("DATABASE_URL", database.jdbcUrl(), "PGUSER", role, "PGPASSWORD", "secret");
-            assertThat(Run.of(reader, "audit", "index").exits(2).out()).contains("the index is closed");
+            assertThat(Run.of(reader, "audit", "index").exits(1).out()).contains("the index is closed");
             Run.of(reader, "audit", "run", "index", "--no-wait").exits(4);
             Run.of(reader, "audit", "remove", "index", "--yes").exits(4);
         } finally {
