@@ -119,6 +119,42 @@ class QueueRecoveryCostTest extends CostFixture {
         }
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void items_that_now_succeed_do_not_wait_for_a_backlog(boolean requeued) throws Exception {
+        try (Node node = new Node(1)) {
+            node.register(0, 1, "order");
+            node.insertEntities("dead", 100);
+            node.insertDeadItems("dead");
+            node.append("order", 2_000);
+            node.awaitItems(2_000);
+            if (requeued) {
+                node.fanout.queue("jobs0").requeue("i0");
+            } else {
+                node.database.execute("update fanout.queue_held set state = 'WAITING', due_at = now()");
+            }
+            AtomicInteger newJobs = new AtomicInteger();
+            AtomicInteger passed = new AtomicInteger();
+
+            node.fanout
+                    .queue("jobs0")
+                    .consume(ConsumerSpec.of(item -> {
+                                if (item.attempt() == 1) {
+                                    newJobs.incrementAndGet();
+                                } else {
+                                    passed.set(newJobs.get());
+                                    node.handled.release();
+                                }
+                                return Outcome.applied();
+                            })
+                            .instance("i0")
+                            .concurrency(8));
+            node.awaitHandled(100);
+
+            assertThat(passed).hasValueLessThan(600);
+        }
+    }
+
     @Test
     void healthy_jobs_keep_most_calls_while_every_second_job_fails() throws Exception {
         try (Node node = new Node(1)) {
