@@ -66,7 +66,7 @@ test('every link leads to a file and an anchor', () => {
 });
 
 for (const [viewport, kind, remedy] of [
-  [DESKTOP, 'store_emptied', /Remedy: Rebuild the child/],
+  [DESKTOP, 'store_emptied', /Remedy: Rebuild the handler/],
   [PHONE, 'store_unchecked', /Remedy: Check the connection/],
 ]) {
   test(`a search for ${kind} reaches its remedy at a width of ${viewport.width}`, () =>

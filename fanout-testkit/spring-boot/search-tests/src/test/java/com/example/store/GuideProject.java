@@ -42,7 +42,8 @@ final class GuideProject extends URLClassLoader {
     }
 
     static List<String> blocks(String chapter, String language) throws IOException {
-        return Pattern.compile("```" + language + "\n(.*?)```", Pattern.DOTALL)
+        // The recipe is an alternative to its chapter's class.
+        return Pattern.compile("(?<!recipe-email -->\n)```" + language + "\n(.*?)```", Pattern.DOTALL)
                 .matcher(Files.readString(Path.of("../../../docs/guide", chapter + ".md")))
                 .results()
                 .map(block -> block.group(1))
