@@ -46,6 +46,10 @@ public final class Call {
     long failedSequence;
     boolean keepsOrder;
 
+    /** The failing tenant whose first attempts the call has, if any. */
+    @Nullable
+    String failingTenant;
+
     Call(Kind kind, boolean isIsolated, long begun, long failureSequence) {
         this.kind = kind;
         this.isIsolated = isIsolated;

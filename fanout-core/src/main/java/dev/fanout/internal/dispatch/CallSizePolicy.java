@@ -16,7 +16,8 @@ import java.time.Duration;
  *   <li>A handler of batches cannot be stopped, so {@link BatchSizer} predicts its speed.
  *   <li>A slow handler that tenants share gets small calls ({@link TenantTurnSize}), so that they can take turns.
  *   <li>A failure halves the size. If the failure has undone other events too, calls get one event for twice the wasted
- *       time, which finds the culprit. The size then grows fourfold with each success.
+ *       time, which finds the culprit. The size then grows fourfold with each success. A failing tenant's first attempts
+ *       are sized by {@link ReadyQueue}, and their failures do not count here.
  * </ul>
  */
 public final class CallSizePolicy {

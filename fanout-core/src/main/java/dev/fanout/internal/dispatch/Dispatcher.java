@@ -224,24 +224,33 @@ public final class Dispatcher {
         return sampledLast ? Call.Kind.SAMPLE : Call.Kind.OLDEST;
     }
 
-    /** With an entity that is {@code passing} a failing tenant, the call has only events of that entity's tenant. */
-    private void takeFirstAttempts(Call call, int limit, @Nullable EntityQueue passing) {
+    /**
+     * With an entity that is {@code passing} a failing tenant, the call has only events of that entity's tenant. A failing
+     * tenant shares no call with others, because it would undo their events and shrink their calls.
+     */
+    private void takeFirstAttempts(Call call, int size, @Nullable EntityQueue passing) {
         EntityQueue owed = passing != null || trailingTenant == null ? passing : window.ready.next(trailingTenant);
         trailingTenant = null;
         boolean isSample = call.kind == Call.Kind.SAMPLE;
         EntityQueue entity = isSample ? window.ready.sample(samples++) : owed != null ? owed : window.ready.next(null);
+        int limit = size;
+        if (entity != null && window.ready.isFailing(entity.tenant)) {
+            call.failingTenant = entity.tenant;
+            limit = Math.min(size, window.ready.callSizeOfFailing(entity));
+        }
         if (entity != null && (isSample || target.isConcurrent())) {
             takeRun(call, entity, isSample ? 1 : limit);
             window.ready.served(entity);
             return;
         }
-        String tenant = entity != null && (owed != null || target.oneTenant()) ? entity.tenant : null;
+        String tenant = entity != null && (owed != null || target.oneTenant()) ? entity.tenant : call.failingTenant;
         boolean mixed = window.ready.tenants() > 1 && tenant == null;
+        boolean avoidsFailing = mixed && window.ready.hasFailing();
         while (entity != null && takeNext(call, entity, limit)) {
             window.ready.served(entity);
             window.unqueue(entity);
             window.queue(entity);
-            entity = window.ready.next(tenant);
+            entity = avoidsFailing ? window.ready.nextNotFailing() : window.ready.next(tenant);
             boolean trails = mixed && window.ready.tenants() == 1 && call.slots.size() < limit;
             if (trails && entity != null && window.ready.events(entity.tenant) >= MIN_TRAILING_RUN) {
                 trailingTenant = entity.tenant;
@@ -344,7 +353,10 @@ public final class Dispatcher {
             Turn turn = call.isRetry() ? Turn.RETRY : Turn.FIRST_ATTEMPT;
             budget.ended(turn, call.entities.size(), evidence, window.ready.entities() > 0, call.begun, now);
             retryShare.ended(call, poolLimited, now);
-            if (!awaits) {
+            if (call.failingTenant != null) {
+                window.ready.resizeCallsOfFailing(call.failingTenant, failure == null ? call.settled : 0);
+            }
+            if (!awaits && (failure == null || call.failingTenant == null)) {
                 sizer.record(call.slots.size(), call.settled, result, call.begun, now);
             }
             if (failure == null) {

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * second turn. Not thread-safe.
  *
  * <p>A tenant is <em>failing</em> from its second failed first attempt in a row until one of its events succeeds. That only
- * lets the other tenants pass its backlog, and has no effect on what is parked.
+ * lets the other tenants pass its backlog and keep the size of their calls, and has no effect on what is parked.
  */
 final class ReadyQueue {
 
@@ -56,6 +56,7 @@ final class ReadyQueue {
         private final NavigableSet<EntityQueue> ready = new TreeSet<>(BY_RANK);
         private long turn;
         private int events;
+        private int callSizeIfFailing = 1;
 
         Tenant(long no) {
             this.no = no;
@@ -182,6 +183,18 @@ final class ReadyQueue {
         return failures.getOrDefault(name, 0) == FAILURES_IN_A_ROW;
     }
 
+    int callSizeOfFailing(EntityQueue entity) {
+        return tenantOf(entity).callSizeIfFailing;
+    }
+
+    /** A failing tenant's calls are single. They grow while the handler skips its events, which is no success. */
+    void resizeCallsOfFailing(String name, int settled) {
+        Tenant tenant = tenants.get(name);
+        if (tenant != null) {
+            tenant.callSizeIfFailing = Math.max(1, 4 * settled);
+        }
+    }
+
     /** Returns whether a failing tenant has events. */
     boolean hasFailing() {
         return !failures.isEmpty() && failures.keySet().stream().anyMatch(name -> isFailing(name) && events(name) > 0);
@@ -190,9 +203,11 @@ final class ReadyQueue {
     /** Returns the next entity of a tenant that is not failing, if there is one and a failing tenant has events too. */
     @Nullable
     EntityQueue nextBesideFailing() {
-        if (!hasFailing()) {
-            return null;
-        }
+        return hasFailing() ? nextNotFailing() : null;
+    }
+
+    @Nullable
+    EntityQueue nextNotFailing() {
         return turns.stream()
                 .map(tenant -> tenant.ready.first())
                 .filter(entity -> !isFailing(entity.tenant))
@@ -232,7 +247,9 @@ final class ReadyQueue {
             Tenant tenant = tenantOf(entity);
             boolean queued = turns.remove(tenant);
             clock = Math.max(clock, tenant.turn);
-            tenant.turn += 2 * tenant.events > events ? 2 : 1;
+            // A turn is one event. A failing tenant goes behind all others, or it would be owed a call for each of
+            // theirs.
+            tenant.turn = isFailing(entity.tenant) ? clock + 3 : tenant.turn + (2 * tenant.events > events ? 2 : 1);
             if (queued) {
                 turns.add(tenant);
             }

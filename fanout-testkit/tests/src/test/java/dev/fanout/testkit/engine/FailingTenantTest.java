@@ -17,11 +17,13 @@ import dev.fanout.TransactionalProjection;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -45,11 +47,17 @@ class FailingTenantTest extends VirtualScene {
         HANDLER
     }
 
+    private static final int BACKLOG = 660;
+
     private final Map<EntityRef, Long> appendedAt = new HashMap<>();
     private final Map<EntityRef, Duration> waits = new HashMap<>();
     private final Set<EntityRef> applied = new HashSet<>();
     private Predicate<String> fails = tenant -> tenant.startsWith("broken");
+    private final Set<MemoryTransaction> transactions = new HashSet<>();
+    private final Set<MemoryTransaction> healthyTransactions = new HashSet<>();
+    private Duration timePerTransaction = Duration.ZERO;
     private int failedCalls;
+    private int failedBeforeLastSuccess;
 
     @ParameterizedTest(name = "{0}, {1} throws for {2} tenants with {3} events of {4} entities, steady: {5}")
     @CsvSource({
@@ -96,6 +104,43 @@ class FailingTenantTest extends VirtualScene {
 
             assertThat(time.passUntil(() -> !waits.isEmpty(), HOUR)).isLessThan(SECOND);
         }
+    }
+
+    @ParameterizedTest(name = "{0}, {1} healthy tenants, {2} ms per transaction")
+    @CsvSource({"TRANSACTIONAL, 1, 0", "TRANSACTIONAL, 1, 20", "TRANSACTIONAL, 60, 20", "LIST, 1, 0", "LIST, 1, 20"})
+    void a_healthy_backlog_takes_about_as_many_transactions_as_alone(Handler handler, int tenants, int millis) {
+        timePerTransaction = Duration.ofMillis(millis);
+        try (Fanout<MemoryTransaction> fanout = start(handler, Thrower.HANDLER)) {
+            // The dispatcher learns the handler's speed.
+            append(fanout, "healthy-0", BACKLOG, 1, Integer.MAX_VALUE);
+            time.pass(SECOND);
+            int alone = transactionsOfBacklog(fanout, tenants, 0);
+            append(fanout, "broken-0", 0, 1500, 1500);
+            time.pass(SECOND.multipliedBy(10));
+            int failedBefore = failedCalls;
+            int beside = transactionsOfBacklog(fanout, tenants, 1000);
+
+            // The tenant's first failures have made the calls small, and they need a few successes to grow.
+            assertThat(beside).as("transactions").isLessThanOrEqualTo(alone + 5);
+            assertThat(failedBeforeLastSuccess - failedBefore)
+                    .as("failed calls meanwhile")
+                    .isPositive();
+            // Alone, the slowest case takes 0.7 s. Each failed call costs a transaction too.
+            assertThat(Collections.max(waits.values())).isLessThan(SECOND.multipliedBy(2));
+            fails = tenant -> false;
+            time.passUntil(() -> applied.size() == 1 + 2 * BACKLOG + 1500, HOUR);
+        }
+    }
+
+    /** Appends a backlog of new entities, and returns how many transactions its events were in. */
+    private int transactionsOfBacklog(Fanout<MemoryTransaction> fanout, int tenants, int firstEntity) {
+        healthyTransactions.clear();
+        int expected = applied.size() + BACKLOG;
+        for (int tenant = 0; tenant < tenants; tenant++) {
+            append(fanout, "healthy-" + tenant, firstEntity, BACKLOG / tenants, Integer.MAX_VALUE);
+        }
+        time.passUntil(() -> applied.size() == expected, HOUR);
+        return healthyTransactions.size();
     }
 
     @ParameterizedTest(name = "{0}, {1} tenants with {2} events")
@@ -152,7 +197,7 @@ class FailingTenantTest extends VirtualScene {
         return switch (handler) {
             case PLAIN -> child.projection(this::apply);
             case CONCURRENT -> child.projection(this::apply).concurrency(8);
-            case TRANSACTIONAL -> child.transactional((event, tx) -> apply(event));
+            case TRANSACTIONAL -> child.transactional((event, tx) -> apply(event, tx));
             case LIST -> child.transactional(new Lists());
             case QUEUE -> child.queue();
         };
@@ -163,7 +208,7 @@ class FailingTenantTest extends VirtualScene {
 
         @Override
         public Outcome apply(Event event, MemoryTransaction tx) {
-            return FailingTenantTest.this.apply(event);
+            return FailingTenantTest.this.apply(event, tx);
         }
 
         @Override
@@ -180,9 +225,22 @@ class FailingTenantTest extends VirtualScene {
         }
     }
 
+    private Outcome apply(Event event, MemoryTransaction tx) {
+        if (event.entity().tenant().startsWith("healthy")) {
+            healthyTransactions.add(tx);
+        }
+        if (!timePerTransaction.isZero()) {
+            // An event costs a fiftieth of a transaction, so tenants take turns in calls of a few dozen events.
+            long nanos = timePerTransaction.toNanos() / (transactions.add(tx) ? 1 : 50);
+            time.await(new CompletableFuture<>(), nanos);
+        }
+        return apply(event);
+    }
+
     private Outcome apply(Event event) {
         check(event.entity().tenant());
         applied.add(event.entity());
+        failedBeforeLastSuccess = failedCalls;
         Long appended = appendedAt.get(event.entity());
         if (appended != null) {
             waits.put(event.entity(), Duration.ofNanos(time.nanoTime() - appended));
