@@ -17,28 +17,23 @@ concurrency:
 
 jobs:
   linux:
-    name: Linux, ${{ matrix.part }}, Java ${{ matrix.java }}
+    name: Linux, ${{ matrix.part }}
     runs-on: ubuntu-latest
     timeout-minutes: 60
     strategy:
       fail-fast: false
       matrix:
         part: [gate, part 1, part 2, part 3, part 4, part 5]
-        java: ['17']
-        include:
-          - part: gate
-            java: '25'
     steps:
       - uses: actions/checkout@v7
         with:
           # The checks of released nodes and programs read the previous release from the history.
           fetch-depth: 0
           persist-credentials: false
-      - uses: actions/setup-java@v5
+      - uses: ./.github/actions/set-up
+      - uses: actions/setup-node@v6
         with:
-          distribution: temurin
-          java-version: ${{ matrix.java }}
-          cache: maven
+          node-version: '26'
       - uses: mamba-org/setup-micromamba@v3
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
@@ -56,11 +51,7 @@ jobs:
       - uses: actions/checkout@v7
         with:
           persist-credentials: false
-      - uses: actions/setup-java@v5
-        with:
-          distribution: temurin
-          java-version: '17'
-          cache: maven
+      - uses: ./.github/actions/set-up
       # The README's test command. With CI=true, a test would fail if its server is not installed.
       - run: CI=false mvn -B -ntp -q -Psummary test
 
@@ -72,11 +63,7 @@ jobs:
       - uses: actions/checkout@v7
         with:
           persist-credentials: false
-      - uses: actions/setup-java@v5
-        with:
-          distribution: temurin
-          java-version: '17'
-          cache: maven
+      - uses: ./.github/actions/set-up
       - run: >-
           mvn -B -ntp -Pdocker test -pl fanout-postgres/tests -am
           -Dtest='PostgresStoreContractTest*' -Dsurefire.failIfNoSpecifiedTests=false

@@ -17,7 +17,7 @@
     <maven.install.skip>false</maven.install.skip>
     <maven.deploy.skip>false</maven.deploy.skip>
     <automatic.module.name>dev.fanout.console</automatic.module.name>
-    <jmustache.version>1.16</jmustache.version>
+    <jmustache.version>1.17</jmustache.version>
     <!-- Assets.java has this version in a resource path. -->
     <uplot.version>1.6.30</uplot.version>
   </properties>

@@ -18,9 +18,9 @@
     <maven.deploy.skip>false</maven.deploy.skip>
     <automatic.module.name>dev.fanout.spring.boot</automatic.module.name>
     <!-- Boot 3.5's versions replace the parent's. Boot's own dependencies do not converge. -->
-    <hibernate.version>6.6.33.Final</hibernate.version>
+    <hibernate.version>6.6.53.Final</hibernate.version>
     <jpa.version>3.1.0</jpa.version>
-    <jackson2.version>2.19.2</jackson2.version>
+    <jackson2.version>2.21.4</jackson2.version>
     <flyway.version>11.7.2</flyway.version>
     <hikaricp.version>6.3.3</hikaricp.version>
     <enforcer.skip>true</enforcer.skip>
@@ -263,7 +263,7 @@
     <dependency>
       <groupId>io.github.resilience4j</groupId>
       <artifactId>resilience4j-annotations</artifactId>
-      <version>2.3.0</version>
+      <version>2.4.0</version>
       <scope>test</scope>
     </dependency>
     <dependency>

@@ -21,7 +21,7 @@
     <forkCount>3</forkCount>
     <!-- the longest come last in the alphabet -->
     <surefire.runOrder>reversealphabetical</surefire.runOrder>
-    <agroal.version>3.0.1</agroal.version>
+    <agroal.version>3.2.1</agroal.version>
   </properties>
 
   <dependencies>
@@ -120,7 +120,7 @@
     <dependency>
       <groupId>org.jboss.narayana.jta</groupId>
       <artifactId>narayana-jta</artifactId>
-      <version>7.3.3.Final</version>
+      <version>7.3.4.Final</version>
       <scope>test</scope>
       <exclusions>
         <exclusion>

@@ -25,8 +25,7 @@
     <bench.startup.applications/>
     <bench.phase>process-classes</bench.phase>
     <bench.scope>runtime</bench.scope>
-    <!-- 3.7 needs Maven 3.9 -->
-    <plugin.build-helper.version>3.6.2</plugin.build-helper.version>
+    <plugin.build-helper.version>3.9.1</plugin.build-helper.version>
   </properties>
 
   <dependencies>

@@ -17,9 +17,9 @@
 
   <properties>
     <!-- Boot 3.5's versions replace the parent's. Boot's own dependencies do not converge. -->
-    <hibernate.version>6.6.33.Final</hibernate.version>
+    <hibernate.version>6.6.53.Final</hibernate.version>
     <jpa.version>3.1.0</jpa.version>
-    <jackson2.version>2.19.2</jackson2.version>
+    <jackson2.version>2.21.4</jackson2.version>
     <hikaricp.version>6.3.3</hikaricp.version>
     <enforcer.skip>true</enforcer.skip>
   </properties>

@@ -105,7 +105,7 @@
     <dependency>
       <groupId>org.neo4j.driver</groupId>
       <artifactId>neo4j-java-driver</artifactId>
-      <version>5.28.15</version>
+      <version>5.28.16</version>
       <scope>test</scope>
     </dependency>
     <!-- GPL, so only a test server. The tests need neither its importers nor its logger. -->

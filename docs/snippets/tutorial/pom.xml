@@ -17,12 +17,12 @@
     <!-- ShopTest's cached context starts threads, which TutorialTest's leak check would report. -->
     <reuseForks>false</reuseForks>
     <!-- Boot 4's versions replace the parent's. Boot's own dependencies do not converge. -->
-    <spring.version>7.1.0</spring.version>
-    <jackson2.version>2.21.8</jackson2.version>
-    <jackson3.version>3.1.8</jackson3.version>
+    <spring.version>7.1.1</spring.version>
+    <jackson2.version>2.21.9</jackson2.version>
+    <jackson3.version>3.1.9</jackson3.version>
     <junit.version>6.1.3</junit.version>
     <enforcer.skip>true</enforcer.skip>
-    <aws-sdk.version>2.59.7</aws-sdk.version>
+    <aws-sdk.version>2.61.10</aws-sdk.version>
     <!-- ShopTest is shown in the tutorial, so it has no tag. -->
     <groups></groups>
     <excludedGroups></excludedGroups>

@@ -15,9 +15,9 @@
 
   <properties>
     <!-- Boot 4's versions replace the parent's. Boot's own dependencies do not converge. -->
-    <spring.version>7.1.0</spring.version>
-    <jackson2.version>2.21.8</jackson2.version>
-    <jackson3.version>3.1.8</jackson3.version>
+    <spring.version>7.1.1</spring.version>
+    <jackson2.version>2.21.9</jackson2.version>
+    <jackson3.version>3.1.9</jackson3.version>
     <junit.version>6.1.3</junit.version>
     <enforcer.skip>true</enforcer.skip>
   </properties>

@@ -117,7 +117,7 @@
     <dependency>
       <groupId>org.springframework.kafka</groupId>
       <artifactId>spring-kafka</artifactId>
-      <version>3.3.10</version>
+      <version>3.3.16</version>
       <scope>test</scope>
       <exclusions>
         <exclusion>

@@ -17,7 +17,7 @@
     <maven.install.skip>false</maven.install.skip>
     <maven.deploy.skip>false</maven.deploy.skip>
     <automatic.module.name>dev.fanout.opensearch</automatic.module.name>
-    <opensearch-java.version>3.9.0</opensearch-java.version>
+    <opensearch-java.version>3.11.1</opensearch-java.version>
     <elasticsearch.version>8.19.21</elasticsearch.version>
   </properties>
 
@@ -145,7 +145,7 @@
         </plugins>
       </build>
     </profile>
-    <!-- Replaces Elasticsearch 8 with 9. Needs Java 25, and the profile long for the native libraries of 8. -->
+    <!-- Replaces Elasticsearch 8 with 9. Needs the profile long for the native libraries of 8. -->
     <profile>
       <id>elasticsearch9</id>
       <build>

@@ -17,7 +17,7 @@
     <maven.install.skip>false</maven.install.skip>
     <maven.deploy.skip>false</maven.deploy.skip>
     <automatic.module.name>dev.fanout.rabbitmq</automatic.module.name>
-    <amqp-client.version>5.38.0</amqp-client.version>
+    <amqp-client.version>5.39.0</amqp-client.version>
   </properties>
 
   <dependencies>
@@ -65,7 +65,7 @@
     <dependency>
       <groupId>org.springframework.amqp</groupId>
       <artifactId>spring-rabbit</artifactId>
-      <version>3.2.8</version>
+      <version>3.2.12</version>
       <scope>test</scope>
       <exclusions>
         <exclusion>

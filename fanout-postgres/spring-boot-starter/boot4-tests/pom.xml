@@ -15,9 +15,9 @@
 
   <properties>
     <!-- Boot 4's versions replace the parent's. Boot's own dependencies do not converge. -->
-    <spring.version>7.1.0</spring.version>
-    <jackson2.version>2.21.8</jackson2.version>
-    <jackson3.version>3.1.8</jackson3.version>
+    <spring.version>7.1.1</spring.version>
+    <jackson2.version>2.21.9</jackson2.version>
+    <jackson3.version>3.1.9</jackson3.version>
     <flyway.version>12.11.0</flyway.version>
     <spring-modulith.version>2.1.1</spring-modulith.version>
     <junit.version>6.1.3</junit.version>
@@ -182,13 +182,13 @@
     <dependency>
       <groupId>org.springframework.retry</groupId>
       <artifactId>spring-retry</artifactId>
-      <version>2.0.12</version>
+      <version>2.0.13</version>
       <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>io.github.resilience4j</groupId>
       <artifactId>resilience4j-annotations</artifactId>
-      <version>2.3.0</version>
+      <version>2.4.0</version>
       <scope>test</scope>
     </dependency>
     <dependency>

@@ -16,8 +16,8 @@
   <properties>
     <!-- Boot's versions replace the parent's. Boot's own dependencies do not converge. -->
     <sample.boot.version>${spring-boot.version}</sample.boot.version>
-    <spring-data-opensearch.version>1.8.1</spring-data-opensearch.version>
-    <jackson2.version>2.19.2</jackson2.version>
+    <spring-data-opensearch.version>1.8.2</spring-data-opensearch.version>
+    <jackson2.version>2.21.4</jackson2.version>
     <flyway.version>11.7.2</flyway.version>
     <hikaricp.version>6.3.3</hikaricp.version>
     <enforcer.skip>true</enforcer.skip>
@@ -139,7 +139,7 @@
           <!-- With Boot 4's version, the REST client of Spring Data OpenSearch fails to decompress responses. -->
           <groupId>org.apache.httpcomponents.client5</groupId>
           <artifactId>httpclient5</artifactId>
-          <version>5.5.1</version>
+          <version>5.5.2</version>
           <scope>test</scope>
         </dependency>
       </dependencies>
@@ -153,11 +153,11 @@
       </activation>
       <properties>
         <sample.boot.version>${spring-boot4.version}</sample.boot.version>
-        <spring-data-opensearch.version>3.0.0</spring-data-opensearch.version>
-        <spring.version>7.1.0</spring.version>
+        <spring-data-opensearch.version>3.0.2</spring-data-opensearch.version>
+        <spring.version>7.1.1</spring.version>
         <lucene.version>10.3.2</lucene.version>
-        <jackson2.version>2.21.8</jackson2.version>
-        <jackson3.version>3.1.8</jackson3.version>
+        <jackson2.version>2.21.9</jackson2.version>
+        <jackson3.version>3.1.9</jackson3.version>
         <flyway.version>12.11.0</flyway.version>
         <junit.version>6.1.3</junit.version>
       </properties>

@@ -127,6 +127,7 @@ final class FilterIndex<V> implements FilterSet<V> {
     }
 
     @Override
+    @SuppressWarnings("MixedMutabilityReturnType") // callers only read
     public Set<V> passing(Event event) {
         List<String> matching = matchingPatterns(event.type());
         if (matching.isEmpty()) {

@@ -291,11 +291,11 @@ final class QueryReader {
     List<String> key(QueryShape shape, EntityRef entity) {
         if (!entity.type().equals(query.entityType)
                 || !(shape.hasTenant() || entity.tenant().equals(EntityRef.DEFAULT_TENANT))) {
-            return List.of();
+            return new ArrayList<>();
         }
         List<String> id = shape.id().size() == 1 ? List.of(entity.id()) : split(entity.id());
         if (!joinParts(id).equals(entity.id())) {
-            return List.of();
+            return new ArrayList<>();
         }
         if (!shape.hasTenant()) {
             return id;

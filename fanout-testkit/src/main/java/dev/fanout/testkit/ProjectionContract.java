@@ -236,7 +236,7 @@ public abstract class ProjectionContract {
 
     private static List<List<Event>> permutations(List<Event> events) {
         if (events.size() <= 1) {
-            return List.of(events);
+            return new ArrayList<>(List.of(events));
         }
         List<List<Event>> all = new ArrayList<>();
         for (int i = 0; i < events.size(); i++) {

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -30,7 +31,7 @@ class SchemaSnapshotTest {
         assertThat(committed()).as(REMEDY).containsExactlyInAnyOrderElementsOf(expected.keySet());
         expected.forEach((name, text) -> assertThat(DIRECTORY.resolve(name))
                 .as(REMEDY)
-                .usingCharset("UTF-8")
+                .usingCharset(StandardCharsets.UTF_8)
                 .hasContent(text));
     }
 

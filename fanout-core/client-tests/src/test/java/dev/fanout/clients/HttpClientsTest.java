@@ -50,6 +50,7 @@ import software.amazon.awssdk.awscore.exception.AwsServiceException;
 
 /** Classifies what HTTP clients throw for a status. The exceptions of the cloud SDKs and typed search clients are built directly. */
 @Tag("long")
+@SuppressWarnings("deprecation") // applications still use BasicHttpClientResponseHandler
 class HttpClientsTest {
 
     private final HttpServer server =

@@ -180,7 +180,7 @@ final class AuditState {
     /** Records findings, and returns the keys of those that exceed the limit and are not stored. */
     Set<String> confirm(List<Observation> wrong) {
         if (wrong.isEmpty()) {
-            return Set.of();
+            return new HashSet<>();
         }
         Set<String> known = context.records()
                 .storedAmong(name, wrong.stream().map(one -> one.key().id()).toList());

@@ -74,7 +74,7 @@ public final class BatchMethod {
                 }
             }
 
-            /** Ignores bridge methods, which the Kotlin compiler can generate for an inherited default method. */
+            // Ignores bridge methods, which the Kotlin compiler can generate for an inherited default method.
             private boolean hasBody(@Nullable Class<?> type) {
                 if (type == null) {
                     return false;

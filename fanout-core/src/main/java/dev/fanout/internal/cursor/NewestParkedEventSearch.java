@@ -45,7 +45,7 @@ final class NewestParkedEventSearch {
         long lowest = Math.max(gate + 1, firstPage.get(0).event().version());
         Slot newest = before <= lowest ? null : examine(older.apply(before), gate);
         if (newest == null && before > lowest) {
-            return List.of();
+            return new ArrayList<>();
         }
         // The newest event supersedes the unsettled ones, which are neither upcast nor filtered.
         long found = newest == null ? 0 : newest.version();
@@ -64,7 +64,7 @@ final class NewestParkedEventSearch {
         if (found > firstPage.get(firstPage.size() - 1).event().version()) {
             newest.keepParked();
         }
-        return List.of(newest);
+        return new ArrayList<>(List.of(newest));
     }
 
     /** Examines a page down to the applied version, and returns the event to deliver if the page has it. */

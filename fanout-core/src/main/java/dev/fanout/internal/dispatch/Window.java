@@ -286,7 +286,7 @@ public final class Window {
     public synchronized List<LogRecord> evict(long entityNo) {
         EntityQueue entity = entities.get(entityNo);
         if (entity == null) {
-            return List.of();
+            return new ArrayList<>();
         }
         List<LogRecord> evicted = new ArrayList<>();
         for (Slot slot : removeWaiting(entity)) {

@@ -90,6 +90,7 @@ public final class StoreProblemReporter extends ForwardingWorker {
         return next.orSooner(new NextStep(Math.max(0, checkAt - platform.nanoTime()), true));
     }
 
+    @SuppressWarnings("MixedMutabilityReturnType") // callers only read
     private Set<Problem> read() {
         try {
             Set<Problem> problems = new LinkedHashSet<>(

@@ -113,7 +113,7 @@ public final class QueueItemEventCache {
         } catch (UnreadableException tooLarge) {
             if (items.size() == 1) {
                 unreadable.add(EventKey.of(items.get(0)));
-                return List.of();
+                return new ArrayList<>();
             }
             int half = items.size() / 2;
             List<LogRecord> records = new ArrayList<>(read(items.subList(0, half), unreadable));

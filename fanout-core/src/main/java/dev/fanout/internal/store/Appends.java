@@ -172,7 +172,7 @@ public interface Appends<T> {
 
     /**
      * Reads streams and children in the application's transaction, which stays usable even if the schema does not exist
-     * yet. The engine calls this while {@link Storage#open} has not succeeded.
+     * yet. The engine calls this while {@link Lifecycle#open} has not succeeded.
      *
      * @param tx the application's transaction
      * @return the layout, or empty if none is stored yet

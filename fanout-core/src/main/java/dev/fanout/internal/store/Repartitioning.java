@@ -23,7 +23,7 @@ import java.util.Set;
  *
  * <ul>
  *   <li>{@link Outbox#publish} ignores the partition of an outbox row, and places the row in the current set.
- *   <li>{@link Storage#open} accepts any declared number of partitions.
+ *   <li>{@link Lifecycle#open} accepts any declared number of partitions.
  *   <li>A child that is attached from the beginning starts in the first set, and any other child in the current one.
  *       The blocked entities of a reattached queue move to that set, as in {@link #pass}.
  *   <li>A set has <em>ended</em> once retention has removed a record of a later set. A new child or queue instance

@@ -254,6 +254,7 @@ class PayloadClassesTest {
 
     @ParameterizedTest
     @FieldSource("codecs")
+    @SuppressWarnings("ReferenceEquality") // identity is meant
     void refusesAFieldThatHasNoGetter(Codec codec) {
         for (SetterOnly payload : List.of(new SetterOnly(), new Labelled())) {
             assertThat(codec.encode(payload)).contains("id");

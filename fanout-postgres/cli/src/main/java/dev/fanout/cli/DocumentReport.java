@@ -129,7 +129,7 @@ final class DocumentReport {
 
     private static List<String> watchLines(List<DocumentWatch> watches) {
         if (watches.isEmpty()) {
-            return List.of("No node has reported a watched table.");
+            return new ArrayList<>(List.of("No node has reported a watched table."));
         }
         List<String> lines = new ArrayList<>(List.of("Watched tables:"));
         for (DocumentWatch watch : watches) {

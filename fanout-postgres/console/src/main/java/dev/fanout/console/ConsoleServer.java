@@ -49,6 +49,7 @@ public final class ConsoleServer implements AutoCloseable {
     private static final Pattern LOOPBACK_HOST =
             Pattern.compile("(?:localhost|127\\.0\\.0\\.1|\\[::1])(?::(\\d{1,5}))?", Pattern.CASE_INSENSITIVE);
 
+    @SuppressWarnings("InlineFormatString")
     private static final String ERROR_PAGE = """
             <!doctype html>
             <html lang="en">

@@ -42,6 +42,7 @@ class DefinitionTest {
     @Test
     void a_lookup_with_a_single_question_mark_as_an_operator_is_told_to_double_it() {
         Documents names = Documents.of("product").query(NAMES);
+        @SuppressWarnings("InlineFormatString")
         String lookup = "select id from product where to_jsonb(name) %s and brand_id = any(?)";
         for (String operator : new String[] {"? 'a'", "?| array['a']", "?& array['a']", "@? '$.a'"}) {
             refused(names.table("brand", "id", lookup.formatted(operator)), "jsonb's ? as ??");

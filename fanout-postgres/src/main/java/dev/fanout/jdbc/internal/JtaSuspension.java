@@ -90,6 +90,7 @@ public final class JtaSuspension {
     private record Handler(Object target, @Nullable Object connection) implements InvocationHandler {
 
         @Override
+        @SuppressWarnings("ReferenceEquality") // identity is meant
         public @Nullable Object invoke(Object proxy, Method method, Object @Nullable [] args) throws Throwable {
             if (args != null && method.getName().equals("equals")) {
                 return proxy == args[0];

@@ -54,6 +54,7 @@ public final class NoCloseConnectionProxy implements InvocationHandler {
     }
 
     @Override
+    @SuppressWarnings("ReferenceEquality") // identity is meant
     public @Nullable Object invoke(Object proxy, Method method, Object[] arguments) throws Throwable {
         String name = method.getName();
         // Other threads call isClosed(), so it must not count as a use.
@@ -77,6 +78,7 @@ public final class NoCloseConnectionProxy implements InvocationHandler {
         return result instanceof Statement statement ? wrap(statement, method.getReturnType(), proxy) : result;
     }
 
+    @SuppressWarnings("ReferenceEquality") // identity is meant
     private Object wrap(Statement statement, Class<?> type, Object owner) {
         InvocationHandler handler = (proxy, method, arguments) -> {
             if (method.getName().startsWith("execute")) {

@@ -91,7 +91,7 @@ final class OutboxTable {
     List<OutboxRow> rows(int lane, Frontier frontier) {
         SortedMap<Long, OutboxRow> rows = lane(lane);
         if (rows.isEmpty()) {
-            return List.of();
+            return new ArrayList<>();
         }
         List<OutboxRow> found = new ArrayList<>();
         frontier.missing()

@@ -74,7 +74,7 @@ final class ProgressTable {
     List<Failure> facts(int attachment, Instant now, EntityTable entities) {
         return facts.entrySet().stream()
                 .filter(entry -> entry.getKey().attachment() == attachment)
-                .sorted(Comparator.comparing(entry -> entry.getKey().partition()))
+                .sorted(Comparator.comparingInt(entry -> entry.getKey().partition()))
                 .map(entry -> {
                     Facts row = entry.getValue();
                     Duration retryIn =
@@ -106,7 +106,7 @@ final class ProgressTable {
                         && gate.applyAsLong(entry.getValue().entityNo())
                                 < entry.getValue().version())
                 .map(Map.Entry::getKey)
-                .min(Comparator.comparing(CursorKey::partition))
+                .min(Comparator.comparingInt(CursorKey::partition))
                 .flatMap(this::failure)
                 .map(Status.Failure::cause);
     }

@@ -37,8 +37,8 @@ final class QueueTable {
     private final Map<Long, NavigableMap<Long, QueuedItem>> items = new HashMap<>();
     private final NavigableMap<DeliveryKey, ItemPosition> delivered = new TreeMap<>();
     private final Map<CatchUpKey, Behind> behind = new TreeMap<>(Comparator.comparingInt(CatchUpKey::attachment)
-            .thenComparing(CatchUpKey::partition)
-            .thenComparing(CatchUpKey::instance));
+            .thenComparingInt(CatchUpKey::partition)
+            .thenComparingLong(CatchUpKey::instance));
     private final Map<Long, Boolean> paused = new HashMap<>();
     private final Map<Long, Long> lost = new HashMap<>();
     private final Map<Long, Long> discarded = new HashMap<>();

@@ -104,7 +104,7 @@ class WebhookClientTest {
     }
 
     @Test
-    @Tag("java25")
+    @Tag("java17")
     void the_deadline_covers_the_tls_handshake() throws IOException {
         try (ServerSocket silent = new ServerSocket(0, 1, Loopback.ADDRESS)) {
             assertThatThrownBy(() -> post(client, Loopback.url(silent.getLocalPort(), "acme")))

@@ -42,7 +42,7 @@ class KafkaSinkContractTest extends ProjectionContract {
                 return sink.apply(event);
             }
 
-            /** The sink keeps the topic, so the consumer empties its own store and continues at the end. */
+            // The sink keeps the topic, so the consumer empties its own store and continues at the end.
             @Override
             public void reset() {
                 sink.reset();

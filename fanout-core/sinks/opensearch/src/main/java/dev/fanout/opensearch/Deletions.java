@@ -82,7 +82,7 @@ final class Deletions {
     /** Returns the gate version of the last delete of each entity that has one. */
     Map<EntityRef, Long> versions(List<EntityRef> entities) throws InterruptedException {
         if (entities.isEmpty()) {
-            return Map.of();
+            return new HashMap<>();
         }
         JsonArrayBuilder ids = JSON.createArrayBuilder();
         entities.forEach(entity -> ids.add(DocumentEncoder.id(entity)));

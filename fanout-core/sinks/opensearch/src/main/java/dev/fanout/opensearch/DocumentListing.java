@@ -53,7 +53,7 @@ final class DocumentListing {
         if (after == null) {
             indexes.refresh(generation);
         } else if (after.type().equals(STRAY)) {
-            return List.of();
+            return new ArrayList<>();
         } else {
             search.add("search_after", JSON.createArrayBuilder(List.of(after.tenant(), after.type(), after.id())));
         }

@@ -104,7 +104,7 @@ final class Client {
     <I, R> List<Reply<R>> pipeline(List<I> items, BiFunction<AbstractPipeline, I, Response<? extends R>> command)
             throws InterruptedException {
         if (items.isEmpty()) {
-            return List.of();
+            return new ArrayList<>();
         }
         List<Response<? extends R>> responses = new ArrayList<>(items.size());
         RuntimeException broken = null;

@@ -51,7 +51,8 @@ final class HikariPoolUsage implements PoolUsage {
                 return super.size();
             }
 
-            /** Returning a connection reads the size too. A handoff to a waiting thread does neither, and counts as held. */
+            // Returning a connection reads the size too. A handoff to a waiting thread does neither, and counts as
+            // held.
             @Override
             public boolean add(Object returned) {
                 onReturn.run();

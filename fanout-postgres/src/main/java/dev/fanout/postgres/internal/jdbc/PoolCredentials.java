@@ -19,8 +19,10 @@ import org.jspecify.annotations.Nullable;
  */
 record PoolCredentials(@Nullable String user, @Nullable String password) {
 
-    /** Asks the credentials provider, else an overridden {@code getCredentials()}, else the two getters. */
-    /** A {@code HikariConfig} parameter would make the verifier load HikariCP for the caller, even where it is absent. */
+    /**
+     * Asks the credentials provider, else an overridden {@code getCredentials()}, else the two getters. A {@code HikariConfig}
+     * parameter would make the verifier load HikariCP for the caller, even where it is absent.
+     */
     static PoolCredentials of(HikariDataSource pool) throws SQLException {
         try {
             Method getProvider = find(HikariConfig.class, "getCredentialsProvider");

@@ -165,7 +165,6 @@ public record Options(
                 all);
     }
 
-    /** Selects the children. Omits delayed children if records are retained for only seconds. */
     /** Returns whether a child declares {@code dropBehind}: in turn all, none and some do. It consumes no random number. */
     boolean dropsBehind(Child child) {
         return has(Fault.RETENTION)

@@ -60,7 +60,7 @@ class OrderSearch {
     List<Hit> find(String words) throws IOException {
         Query query = new QueryBuilder(index.getAnalyzer()).createBooleanQuery("product", words, Occur.MUST);
         if (query == null) {
-            return List.of();
+            return new ArrayList<>();
         }
         try (DirectoryReader reader = DirectoryReader.open(index)) {
             List<Hit> hits = new ArrayList<>();

@@ -35,7 +35,7 @@ record CrossedIds(Sql sql, Connection tx, Relation view, List<Column> id) {
         for (Column part : id) {
             origins.addAll(origin(part, view.oid(), columns.indexOf(part) + 1));
         }
-        origins.sort(Comparator.comparingLong(Origin::size).thenComparing(origin -> -id.indexOf(origin.part())));
+        origins.sort(Comparator.comparingLong(Origin::size).thenComparingInt(origin -> -id.indexOf(origin.part())));
         List<Column> main = new ArrayList<>(id);
         List<Origin> crossed = new ArrayList<>();
         // Sets the smallest tables aside until the rest of the id can be derived.

@@ -20,7 +20,7 @@ sealed interface Edge {
     }
 
     /** The row determines the id, with one term per id column. */
-    record ToId(@Override List<Term> terms) implements Edge {}
+    record ToId(List<Term> terms) implements Edge {}
 
     /** The row satisfies all comparisons with one row of a bound use. */
     record ToUse(List<Comparison> comparisons) implements Edge {

@@ -107,10 +107,10 @@ final class FilterPushdown {
     private List<Term> variable(Expression value, Expression.Variable variable, Site site) {
         Scope.Join clause = site.clause();
         if (clause == null || !variable.scope().equals(site.scope()) || !clause.contains(variable.item())) {
-            return List.of();
+            return new ArrayList<>();
         }
         if (clause.preserves(variable.item()) && !broken.contains(BindingRule.OUTER_JOIN)) {
-            return List.of();
+            return new ArrayList<>();
         }
         if (site.certain() && site.scope().rejectNulls(clause, variable.item())) {
             reducedJoins++;

@@ -43,7 +43,7 @@ public final class Keys {
     /** Returns the values of each column. Omits a key with another number of columns, which no row can have. */
     public static List<List<String>> columns(Collection<String> keys, int width) {
         if (width == 1) {
-            return List.of(List.copyOf(keys));
+            return new ArrayList<>(List.of(List.copyOf(keys)));
         }
         List<List<String>> columns = new ArrayList<>();
         for (int i = 0; i < width; i++) {

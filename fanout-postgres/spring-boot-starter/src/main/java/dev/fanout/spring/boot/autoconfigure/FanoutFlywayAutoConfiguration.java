@@ -64,6 +64,7 @@ public final class FanoutFlywayAutoConfiguration {
          */
         @Bean
         @Lazy
+        @SuppressWarnings("ReferenceEquality") // identity is meant
         Callback fanoutFlywayCallback(FanoutProperties properties, ListableBeanFactory beans) {
             beans.getBeanProvider(AmbiguousValues.class).getIfAvailable(); // refuses before Flyway stores the streams
             List<StreamSpec> streams = properties.streams().entrySet().stream()

@@ -42,6 +42,7 @@ public final class ListenerBeans implements SmartInitializingSingleton {
                 FanoutListener.class.getClassLoader(), new Class<?>[] {FanoutListener.class}, this::forward);
     }
 
+    @SuppressWarnings("ReferenceEquality") // identity is meant
     private @Nullable Object forward(Object proxy, Method method, Object[] arguments) throws Throwable {
         if (method.getDeclaringClass() == Object.class) {
             return method.getName().equals("equals") ? proxy == arguments[0] : method.invoke(this, arguments);

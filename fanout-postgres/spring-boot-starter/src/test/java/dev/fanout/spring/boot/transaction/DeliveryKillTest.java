@@ -72,7 +72,10 @@ class DeliveryKillTest {
             pool.setPassword(arguments[2]);
             TransactionPhase stop = TransactionPhase.valueOf(arguments[4]);
             Services.Phases hang = new Services.Phases(phase -> {
-                while (phase == stop) {
+                if (phase != stop) {
+                    return;
+                }
+                while (true) {
                     System.out.println("reached " + phase);
                     LockSupport.park();
                 }

@@ -40,7 +40,7 @@ import org.postgresql.copy.CopyIn;
 /** The server ends a transaction that is idle for half a lease, but a running node keeps it open for its handler. */
 @FanoutTest
 @Tag("long")
-@Tag("java25")
+@Tag("java17")
 @Tag("timing")
 class IdleTransactionsTest {
 

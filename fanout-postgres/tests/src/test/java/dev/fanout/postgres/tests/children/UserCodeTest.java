@@ -31,7 +31,7 @@ import org.junit.jupiter.api.Test;
 /** Whatever user code does on a worker's thread, the worker goes on. */
 @FanoutTest
 @Tag("long")
-@Tag("java25")
+@Tag("java17")
 class UserCodeTest {
 
     private final TestDatabase database;

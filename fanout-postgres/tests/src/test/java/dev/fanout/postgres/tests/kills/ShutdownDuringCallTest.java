@@ -21,7 +21,7 @@ import org.postgresql.ds.PGSimpleDataSource;
 /** A shutdown hook closes the engine during a suspected event's call, which ignores the interrupt. */
 @FanoutTest
 @Tag("long")
-@Tag("java25")
+@Tag("java17")
 @Tag("core")
 class ShutdownDuringCallTest {
 

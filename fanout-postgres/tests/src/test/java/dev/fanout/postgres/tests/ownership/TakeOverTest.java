@@ -31,7 +31,7 @@ import org.junit.jupiter.api.Test;
 /** Guards against this failure: leadership stayed until its timeout; a slow handler blocked everybody. */
 @FanoutTest
 @Tag("long")
-@Tag("java25")
+@Tag("java17")
 @Tag("core")
 class TakeOverTest {
 

@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Test;
 @FanoutTest
 @Tag("long")
 @Tag("timing")
-@Tag("java25")
+@Tag("java17")
 class AbandonedItemsTest {
 
     private static final Duration PATIENCE = Duration.ofSeconds(60);

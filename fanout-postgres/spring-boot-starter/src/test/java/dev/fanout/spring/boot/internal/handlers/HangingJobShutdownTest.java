@@ -54,7 +54,7 @@ import org.springframework.context.support.GenericApplicationContext;
 @FanoutTest
 @Tag("long")
 @Tag("timing")
-@Tag("java25")
+@Tag("java17")
 @ExtendWith(OutputCaptureExtension.class)
 class HangingJobShutdownTest {
 
