@@ -65,9 +65,7 @@ final class DocumentListing {
             last = entity == null ? last : entity;
         }
         if (page.isEmpty()) {
-            return hits(generation, search(WITHOUT_ENTITY, limit)).stream()
-                    .map(DocumentListing::stray)
-                    .toList();
+            hits(generation, search(WITHOUT_ENTITY, limit)).forEach(hit -> page.add(stray(hit)));
         }
         if (last != null && !last.equals(page.get(page.size() - 1))) {
             page.add(last); // the next page starts after the last element, so that must be a sort key

@@ -21,6 +21,7 @@ import org.awaitility.Awaitility;
 /** The installed PgBouncer, started on a free loopback port in front of one test database. */
 public final class PgBouncer implements AutoCloseable {
 
+    @SuppressWarnings("InlineFormatString")
     private static final String CONFIGURATION = """
             [databases]
             %s = host=127.0.0.1 port=%d user=%s

@@ -28,6 +28,7 @@ import org.junit.jupiter.api.Test;
 @Tag("long")
 class QueueStatisticsTest {
     /** Gives the instances of the queue {@code few} random states. All times differ by whole hours. */
+    @SuppressWarnings("InlineFormatString")
     private static final String SHUFFLE = """
             do $$
             declare
@@ -87,7 +88,7 @@ class QueueStatisticsTest {
             assertThat(claims.statistics(1_000, items).get(0))
                     .as("seed %d", seed)
                     .usingRecursiveComparison()
-                    .withComparatorForType(Comparator.comparing(Duration::toHours), Duration.class)
+                    .withComparatorForType(Comparator.comparingLong(Duration::toHours), Duration.class)
                     .isEqualTo(probed);
             assertThat(probed.lost())
                     .isEqualTo(

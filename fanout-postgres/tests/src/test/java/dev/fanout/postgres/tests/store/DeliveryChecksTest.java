@@ -48,6 +48,7 @@ class DeliveryChecksTest {
             "update fanout.lease set token = token + 1 where resource = 'child/search/0'";
 
     /** The trigger on the gate records the settings under which the delivery commits. */
+    @SuppressWarnings("InlineFormatString")
     private static final String TABLES = """
             alter database %s set synchronous_commit = local;
             revoke execute on function pg_advisory_xact_lock(bigint) from public;
