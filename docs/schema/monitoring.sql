@@ -16,6 +16,7 @@ create table fanout.failure (
     retry_at     timestamp with time zone,
     suspect      boolean,
     held_at      timestamp with time zone,
+    grace_until  timestamp with time zone,
     PRIMARY KEY (attachment, partition),
     FOREIGN KEY (attachment) REFERENCES fanout.attachment(no) ON DELETE CASCADE
 ) with (fillfactor=50);

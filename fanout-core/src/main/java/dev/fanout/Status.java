@@ -124,7 +124,8 @@ public record Status(
      * @param at the time of the failure, by the database's clock
      * @param cause a description of the failure
      * @param current whether it still holds up delivery: it happened while the oldest waiting event was due, and the
-     *     partition has made no progress since
+     *     partition has made no progress since. After another event's success, it first waits 2 to 30 seconds for the
+     *     next one
      */
     public record Failure(Instant at, String cause, boolean current) {}
 

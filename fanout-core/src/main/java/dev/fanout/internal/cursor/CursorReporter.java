@@ -54,6 +54,7 @@ public final class CursorReporter implements HangListener {
     private final CursorContext node;
     private final LongSupplier position;
     private final boolean takesLists;
+    private final FailureGrace grace = new FailureGrace();
 
     private HandlerTimes.@Nullable Meter meter;
     private int failures;
@@ -97,7 +98,11 @@ public final class CursorReporter implements HangListener {
 
     /** Stores a cause of failure for the status. */
     private void store(String cause, Kind kind, @Nullable FailedEvent event) {
-        node.failureBuffer().add(new Failure(new Failed(attachment.no(), partition, cause), kind, event));
+        store(cause, kind, event, Duration.ZERO);
+    }
+
+    private void store(String cause, Kind kind, @Nullable FailedEvent event, Duration graceLeft) {
+        node.failureBuffer().add(new Failure(new Failed(attachment.no(), partition, cause), kind, event, graceLeft));
     }
 
     /** A handler can request any pause, but a store cannot hold any time. */
@@ -151,7 +156,10 @@ public final class CursorReporter implements HangListener {
             listFailed(failedOutcome);
         } else {
             failedLists = 0;
-            store(explanation, FailurePolicy.kindOf(failedOutcome), described);
+            // No success can follow while an event holds the partition.
+            Duration graceLeft =
+                    holds ? Duration.ZERO : grace.failed(node.platform().nanoTime());
+            store(explanation, FailurePolicy.kindOf(failedOutcome), described, graceLeft);
         }
         // Lists fail before their poison event is known. Their warnings must not displace the one that names it.
         if (failures == 1 || (takesLists && event != null && !namedEvent)) {
@@ -259,6 +267,11 @@ public final class CursorReporter implements HangListener {
         progressed = true;
     }
 
+    /** Records that a call has succeeded, whether or not other entities fail. */
+    void succeeded() {
+        grace.succeeded(node.platform().nanoTime());
+    }
+
     /** Reports recovery, if an attempt had failed. */
     void recovered() {
         if (failures > 0) {
@@ -294,7 +307,11 @@ public final class CursorReporter implements HangListener {
                 record.event().version(),
                 blocked.attempts(),
                 FailurePolicy.summarize(failure));
-        store(blocked.cause(), FailurePolicy.kindOf(failure), null);
+        store(
+                blocked.cause(),
+                FailurePolicy.kindOf(failure),
+                null,
+                grace.failed(node.platform().nanoTime()));
         node.listener().parked(child, partition, record.event(), FailurePolicy.summarize(failure));
         node.waiterRegistry().parked(child, record.event().entity());
     }

@@ -47,6 +47,7 @@ final class PendingRetries {
     private int pauses;
     private long seenSettled;
     private long seenAcknowledged;
+    private long seenSuccesses;
 
     PendingRetries(
             OwnedPartition partition,
@@ -172,6 +173,11 @@ final class PendingRetries {
     boolean recordSuccesses(long acknowledged) {
         boolean succeeded = acknowledged != seenAcknowledged;
         seenAcknowledged = acknowledged;
+        // A skipped event is acknowledged too, but does not show that the target is up.
+        if (succeeded && tracker.health().successes() != seenSuccesses) {
+            seenSuccesses = tracker.health().successes();
+            reporter.succeeded();
+        }
         return succeeded && tracker.size() == 0;
     }
 

@@ -43,8 +43,18 @@ public interface FailureFacts {
         }
     }
 
-    /** A failure with its facts. The event is null if it is unknown or parked, or its entity no longer exists. */
-    record Failure(Failed failed, Kind kind, @Nullable FailedEvent event) {}
+    /**
+     * A failure with its facts. The event is null if it is unknown or parked, or its entity no longer exists.
+     *
+     * @param grace for how long the failure is not current, because other events have just succeeded. Only the status
+     *     uses it, so {@link #read} returns zero
+     */
+    record Failure(Failed failed, Kind kind, @Nullable FailedEvent event, Duration grace) {
+
+        public Failure(Failed failed, Kind kind, @Nullable FailedEvent event) {
+            this(failed, kind, event, Duration.ZERO);
+        }
+    }
 
     /** Stores at most one failure per partition, and skips those whose attachment no longer exists. */
     void failed(List<Failure> failures);

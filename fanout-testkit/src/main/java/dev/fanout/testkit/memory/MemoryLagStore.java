@@ -189,7 +189,8 @@ final class MemoryLagStore implements Lag {
                                 failure.cause(),
                                 waiting
                                         && !failure.at().isBefore(now.minus(age))
-                                        && !failure.at().isBefore(advancedAt))),
+                                        && !failure.at().isBefore(advancedAt)
+                                        && !database.progress.isInGrace(cursorKey, now))),
                 drill(attachment),
                 ofHistory(attachment, at, backfilling));
     }

@@ -30,7 +30,14 @@ final class ProgressTable {
     private final UndoLog undoLog;
 
     private record Facts(
-            Kind kind, long entityNo, String type, long version, Instant retryAt, boolean suspect, boolean holds) {}
+            Kind kind,
+            long entityNo,
+            String type,
+            long version,
+            Instant retryAt,
+            boolean suspect,
+            boolean holds,
+            Instant graceUntil) {}
 
     ProgressTable(UndoLog undoLog) {
         this.undoLog = undoLog;
@@ -56,11 +63,12 @@ final class ProgressTable {
     void failed(Failure failure, Instant now, EntityTable entities) {
         failed(failure.failed(), now);
         FailedEvent event = failure.event();
+        Instant graceUntil = failure.grace().isZero() ? Instant.MIN : now.plus(failure.grace());
         undoLog.put(
                 facts,
                 new CursorKey(failure.failed().attachment(), failure.failed().partition()),
                 event == null
-                        ? new Facts(failure.kind(), -1, "", 0, now, false, false)
+                        ? new Facts(failure.kind(), -1, "", 0, now, false, false, graceUntil)
                         : new Facts(
                                 failure.kind(),
                                 entities.row(event.entity()).map(EntityRow::no).orElse(-1L),
@@ -68,7 +76,8 @@ final class ProgressTable {
                                 event.version(),
                                 now.plus(event.retryIn()),
                                 event.suspect(),
-                                event.holds()));
+                                event.holds(),
+                                graceUntil));
     }
 
     List<Failure> facts(int attachment, Instant now, EntityTable entities) {
@@ -119,6 +128,12 @@ final class ProgressTable {
 
     Optional<Status.Failure> failure(CursorKey cursorKey) {
         return Optional.ofNullable(failures.get(cursorKey));
+    }
+
+    /** Returns whether the last failure is not yet current, because other events have just succeeded. */
+    boolean isInGrace(CursorKey cursorKey, Instant now) {
+        Facts row = facts.get(cursorKey);
+        return row != null && now.isBefore(row.graceUntil());
     }
 
     /** Deletes the rows of ended attachments. */

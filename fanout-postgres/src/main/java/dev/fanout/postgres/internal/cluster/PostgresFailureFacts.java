@@ -35,7 +35,11 @@ public record PostgresFailureFacts(StoreContext context) implements FailureFacts
                         .setTexts("versions", failures, of(FailedEvent::version))
                         .setTexts("retry_millis", failures, of(e -> e.retryIn().toMillis()))
                         .setTexts("suspects", failures, of(FailedEvent::suspect))
-                        .setTexts("holds", failures, of(FailedEvent::holds));
+                        .setTexts("holds", failures, of(FailedEvent::holds))
+                        .setTexts(
+                                "grace_millis",
+                                failures,
+                                failure -> String.valueOf(failure.grace().toMillis()));
                 return call.execute();
             }
         });

@@ -39,6 +39,7 @@ select p.child, p.stream_name, p.partition, p.due - p.position + p.unresolved,
        (extract(epoch from f.failed_at) * 1000000)::bigint, f.cause,
        -- statement_timestamp() precedes the view's clock, so a failure right after the event's publication counts
        case when (p.due > p.position or p.unfilled > 0 or p.unresolved > 0) and f.failed_at > pg_catalog.statement_timestamp() - p.age
+                 and (f.grace_until is null or f.grace_until <= pg_catalog.statement_timestamp())
             then f.failed_at > (select k.advanced_at from ${schema}.cursor k
                                  where k.attachment = p.attachment and k.partition = p.partition and k.step = p.step)
             else false end,

@@ -187,6 +187,18 @@ abstract class LagContract<T> extends RebuildFixture<T> {
     }
 
     @Test
+    void a_failure_is_current_only_after_its_grace() throws Exception {
+        publishThree();
+        Failed failed = new Failed(child("search").no(), 0, "down");
+
+        store.failureFacts().failed(List.of(new Failure(failed, FailureFacts.Kind.OTHER, null, Duration.ofHours(1))));
+        assertThat(place("search", 0).failure().map(Status.Failure::current)).contains(false);
+
+        store.failureFacts().failed(List.of(new Failure(failed, FailureFacts.Kind.OTHER, null)));
+        assertThat(place("search", 0).failure().map(Status.Failure::current)).contains(true);
+    }
+
+    @Test
     void a_failure_of_an_ended_attachment_is_not_reported_for_the_next() {
         int before = child("search").no();
         store.failureFacts()
