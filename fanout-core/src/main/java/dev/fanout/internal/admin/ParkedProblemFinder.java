@@ -16,7 +16,9 @@ import dev.fanout.internal.store.Parked.Waiting;
 import dev.fanout.internal.store.Storage;
 import dev.fanout.internal.topology.StrictOrderValidator;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -93,8 +95,15 @@ final class ParkedProblemFinder {
             remedy = "Restore what the handler depends on, or deploy a fix."
                     + (limit == null ? " The retries are automatic for three days, so no requeue is needed." : "");
         } else if (retried != null) {
-            remedy += " The retry is automatic for only " + retried.automatic() + " of "
-                    + (retried.automatic() + retried.others()) + " entities.";
+            summary += String.format(
+                    Locale.ROOT,
+                    ", and %,d of %,d entities %s an operator",
+                    retried.others(),
+                    retried.automatic() + retried.others(),
+                    retried.others() == 1 ? "needs" : "need");
+            // The oldest entity may be one that is retried.
+            cause = statusLine(Objects.requireNonNullElse(retried.otherCause(), cause));
+            remedy += " The other entities are retried automatically.";
         }
         if (limit != null) {
             remedy += " After " + count(limit.calls(), "counted failure") + " (maxAttempts), "

@@ -183,8 +183,13 @@ public interface Parked {
      *
      * @param automatic those that wait for an automatic retry; at least 1
      * @param others those that do not
+     * @param otherCause the cause of any one of the others; null if there are none
      */
-    record Waiting(int attachment, long automatic, long others) {}
+    record Waiting(
+            int attachment,
+            long automatic,
+            long others,
+            @Nullable String otherCause) {}
 
     /**
      * Like {@link #retryParked}, for the entities that wait for an automatic retry. An entity waits from a failure that is

@@ -213,8 +213,11 @@ final class MemoryParked implements Parked {
                 instances(queue.child()).stream()
                         .flatMap(instance -> blocks.rows(instance.no()))
                         .filter(row -> row.block().parked())
-                        .map(row -> blocks.isWaiting(row, retries, staleUntil) ? 1 : 0)
-                        .forEach(automatic -> ofInstances.add(new Waiting(queue.no(), automatic, 1 - automatic)));
+                        .map(row -> ParkedTable.countOne(
+                                queue.no(),
+                                blocks.isWaiting(row, retries, staleUntil),
+                                row.block().cause()))
+                        .forEach(ofInstances::add);
             }
             return database.parked.waiting(retries, staleUntil, ofInstances);
         });

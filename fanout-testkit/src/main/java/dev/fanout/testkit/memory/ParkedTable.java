@@ -464,17 +464,25 @@ final class ParkedTable {
 
     List<Waiting> waiting(int retries, Instant staleUntil, List<Waiting> ofInstances) {
         Map<Integer, Waiting> counts = new TreeMap<>();
-        ofInstances.forEach(one -> counts.merge(
-                one.attachment(),
-                one,
-                (a, b) -> new Waiting(a.attachment(), a.automatic() + b.automatic(), a.others() + b.others())));
+        ofInstances.forEach(one -> counts.merge(one.attachment(), one, ParkedTable::add));
         for (ParkedRow row : entities.values()) {
             int no = row.parkedKey().attachment();
-            int automatic = isWaiting(row, retries, staleUntil) || awaitsFallback(row) ? 1 : 0;
-            Waiting sum = counts.getOrDefault(no, new Waiting(no, 0, 0));
-            counts.put(no, new Waiting(no, sum.automatic() + automatic, sum.others() + 1 - automatic));
+            boolean automatic = isWaiting(row, retries, staleUntil) || awaitsFallback(row);
+            counts.merge(no, countOne(no, automatic, row.cause().cause()), ParkedTable::add);
         }
         return counts.values().stream().filter(sum -> sum.automatic() > 0).toList();
+    }
+
+    static Waiting countOne(int attachment, boolean automatic, String cause) {
+        return automatic ? new Waiting(attachment, 1, 0, null) : new Waiting(attachment, 0, 1, cause);
+    }
+
+    private static Waiting add(Waiting a, Waiting b) {
+        return new Waiting(
+                a.attachment(),
+                a.automatic() + b.automatic(),
+                a.others() + b.others(),
+                a.others() > 0 ? a.otherCause() : b.otherCause());
     }
 
     private boolean awaitsFallback(ParkedRow row) {

@@ -291,7 +291,8 @@ public final class PostgresParked implements Parked {
         return connectionRunner.autocommit("counting entities that wait for a retry", connection -> {
             try (NamedStatement call = statements.prepare(connection, "cursor/count-waiting")) {
                 call.set("retries", retries).set("stale_micros", EventRowMapper.micros(staleAfter));
-                return call.results().all(row -> new Waiting(row.getInt(1), row.getLong(2), row.getLong(3)));
+                return call.results()
+                        .all(row -> new Waiting(row.getInt(1), row.getLong(2), row.getLong(3), row.getString(4)));
             }
         });
     }

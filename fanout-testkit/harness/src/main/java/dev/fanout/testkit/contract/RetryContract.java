@@ -100,7 +100,7 @@ abstract class RetryContract<T> extends QueueFixture<T> {
         park("a", 1, 0, true);
         park("b", 1, 0, false);
         attempts.storeLimit(queue, limit);
-        assertThat(store.parked().waiting(9, HOUR)).containsExactly(new Waiting(queue.no(), 1, 1));
+        assertThat(store.parked().waiting(9, HOUR)).containsExactly(new Waiting(queue.no(), 1, 1, "broken"));
         attempts.endAttempts(queue, 1, null, limit);
         attempts.endAttempts(queue, 0, records("a").get(0).entityNo(), limit);
         assertThat(requests()).isEmpty();
@@ -113,7 +113,7 @@ abstract class RetryContract<T> extends QueueFixture<T> {
         assertThat(store.parked().requests(queue, 0, 9))
                 .extracting(Parked.Request::wish)
                 .containsExactlyInAnyOrder(Action.DISCARD, Action.REQUEUE);
-        assertThat(store.parked().waiting(9, HOUR)).containsExactly(new Waiting(queue.no(), 2, 0));
+        assertThat(store.parked().waiting(9, HOUR)).containsExactly(new Waiting(queue.no(), 2, 0, null));
 
         park("a", 1, 1, false);
         attempts.endAttempts(queue, 0, null, limit);
@@ -195,11 +195,19 @@ abstract class RetryContract<T> extends QueueFixture<T> {
     }
 
     @Test
+    void the_count_names_the_cause_of_an_entity_that_is_not_retried() {
+        park("a", 1, 0, true, true);
+        park("b", new Blocked(records("b").get(0).entityNo(), 1, "rejected", 1, 0, false, false, null));
+
+        assertThat(waiting(2, HOUR)).containsExactly(new Waiting(queue.no(), 1, 1, "rejected"));
+    }
+
+    @Test
     void automatic_retries_cover_only_marked_entities_and_end_with_the_schedule() {
         Parked retries = store.parked();
         park("a", 1, 0, true, true);
         park("b", 1, 0, true);
-        assertThat(waiting(2, HOUR)).containsExactly(new Waiting(queue.no(), 1, 1));
+        assertThat(waiting(2, HOUR)).containsExactly(new Waiting(queue.no(), 1, 1, "broken"));
         assertThat(retries.retryTransient(queue, List.of(HOUR), HOUR, 9)).isZero();
         assertThat(retries.retryTransient(queue, ONCE, HOUR, 9)).isOne();
         assertThat(requests()).containsExactly("REQUEUE a");
@@ -581,7 +589,7 @@ abstract class RetryContract<T> extends QueueFixture<T> {
         parkForInstance();
         List<Duration> one = List.of(Duration.ZERO);
 
-        assertThat(waiting(1, HOUR)).containsExactly(new Parked.Waiting(queue.no(), 1, 0));
+        assertThat(waiting(1, HOUR)).containsExactly(new Parked.Waiting(queue.no(), 1, 0, null));
         assertThat(retries.takeWaitingInstanceEntities(QUEUE, one, Duration.ZERO, true, 9))
                 .isEmpty();
         assertThat(retries.takeWaitingInstanceEntities(QUEUE, List.of(HOUR), HOUR, true, 9))

@@ -75,6 +75,20 @@ class PartialFailureStatusTest extends VirtualScene {
         assertThat(kindsDuring(4)).containsExactly("store_down", "store_down", "store_down", "store_down");
     }
 
+    @Test
+    void parked_events_say_how_many_entities_need_an_operator_and_why() {
+        start(child -> child.maxAttempts(3));
+        appendFor("broken", 3);
+        time.pass(SECOND);
+        appendFor("rejected", 2);
+        time.pass(SECOND);
+
+        assertThat(fanout.inspect().problems(fanout.status())).singleElement().satisfies(problem -> {
+            assertThat(problem.summary()).isEqualTo("mail has 5 parked events, and 2 of 5 entities need an operator");
+            assertThat(problem.cause()).contains("no such address");
+        });
+    }
+
     private void start(UnaryOperator<ChildSpec<MemoryTransaction>> options) {
         fanout = Fanout.builder(connect()).stream("assets", stream -> stream.entities("asset"))
                 .child(
@@ -89,6 +103,9 @@ class PartialFailureStatusTest extends VirtualScene {
         if (!timePerCall.isZero()) {
             time.await(new CompletableFuture<>(), timePerCall.toNanos());
             kindsInCalls.addAll(kinds());
+        }
+        if (entity.tenant().equals("rejected")) {
+            return Outcome.park("no such address");
         }
         if (down || entity.tenant().equals("broken")) {
             throw new IllegalStateException("refused");
