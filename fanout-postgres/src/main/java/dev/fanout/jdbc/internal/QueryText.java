@@ -10,36 +10,26 @@ import java.util.regex.Pattern;
 /** The SQL lexer. Finds and rewrites the parts of a query that are outside its comments, strings and quoted names. */
 public final class QueryText {
 
-    /** The server continues an escape string after a doubled quote, and in the string on the next line. */
-    private static final Pattern SERVER_TOKEN = token("|'(?:\\s|--[^\\r\\n]*+)*+'");
-
-    /** The driver ends an escape string at its first unescaped quote, and reads what follows as a plain string. */
-    private static final Pattern DRIVER_TOKEN = token("");
+    /**
+     * Matches a string, a quoted name, a line comment or the start of a block comment. The lookahead lists their first
+     * characters, so that the matcher does not try every alternative at every position. An escape string continues after a
+     * doubled quote, and in the string on the next line.
+     */
+    private static final Pattern TOKEN = Pattern.compile("(?s)(?=[eE'\"/$-])(?:'[^']*+'|\"[^\"]*+\"|--[^\\r\\n]*+|/\\*"
+            + "|(?<![\\w$\\P{ASCII}])(?:[eE]'(?:[^'\\\\]++|\\\\.|'(?:\\s|--[^\\r\\n]*+)*+')*+'"
+            + "|(\\$[\\w\\P{ASCII}]*+\\$).*?\\1))");
 
     private static final Pattern COMMENT_DELIMITER = Pattern.compile("/\\*|\\*/");
+    private static final Pattern ESCAPE = Pattern.compile("\\\\['\\\\]");
     private static final Pattern FINAL_SEMICOLONS = Pattern.compile(";[;\\s]*+\\z");
     private static final Pattern QUESTION_MARKS = Pattern.compile("\\?\\??");
 
     private QueryText() {}
 
-    /**
-     * Matches a string, a quoted name, a line comment or the start of a block comment. The lookahead lists their first
-     * characters, so that the matcher does not try every alternative at every position.
-     */
-    private static Pattern token(String escapeStringContinuation) {
-        return Pattern.compile("(?s)(?=[eE'\"/$-])(?:'[^']*+'|\"[^\"]*+\"|--[^\\r\\n]*+|/\\*"
-                + "|(?<![\\w$\\P{ASCII}])(?:[eE]'(?:[^'\\\\]++|\\\\." + escapeStringContinuation + ")*+'"
-                + "|(\\$[\\w\\P{ASCII}]*+\\$).*?\\1))");
-    }
-
     /** Overwrites comments with spaces, and strings, quoted names and an unclosed comment with double quotes. */
     public static String mask(String sql) {
-        return mask(sql, SERVER_TOKEN);
-    }
-
-    private static String mask(String sql, Pattern tokens) {
         char[] masked = sql.toCharArray();
-        Matcher token = tokens.matcher(sql);
+        Matcher token = TOKEN.matcher(sql);
         Matcher delimiter = COMMENT_DELIMITER.matcher(sql);
         for (int end = 0; token.find(end); ) {
             end = token.end();
@@ -76,12 +66,21 @@ public final class QueryText {
     }
 
     /**
-     * Doubles the question marks that the driver would take for parameters. It MUST read strings as the driver does, because
-     * the driver undoes the doubling.
+     * Doubles the question marks that the driver would take for parameters, and which it then restores. Drivers before 42.7.15
+     * misread an escaped quote in the continuation of an escape string, so this writes it as a doubled quote.
      */
     public static String withoutParameters(String sql) {
-        String masked = mask(sql, DRIVER_TOKEN);
+        String masked = mask(sql);
         StringBuilder result = new StringBuilder(sql);
+        Matcher token = TOKEN.matcher(sql);
+        for (int at = masked.indexOf('"'); at >= 0 && token.find(at); at = masked.indexOf('"', token.end())) {
+            if (Character.toUpperCase(sql.charAt(token.start())) == 'E') {
+                // Escaped backslashes are matched too, so that the second one does not seem to escape a quote.
+                String doubled = ESCAPE.matcher(token.group())
+                        .replaceAll(pair -> pair.group().endsWith("'") ? "''" : "$0");
+                result.replace(token.start(), token.end(), doubled);
+            }
+        }
         for (int i = masked.lastIndexOf('?'); i >= 0; i = masked.lastIndexOf('?', i - 1)) {
             result.insert(i, '?');
         }

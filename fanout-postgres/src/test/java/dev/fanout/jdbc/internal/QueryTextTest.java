@@ -52,6 +52,12 @@ class QueryTextTest {
     }
 
     @Test
+    void only_an_escape_string_loses_its_escaped_quotes() {
+        assertThat(QueryText.withoutParameters("'a\\' || e'b\\\\' || E'\\'?' || $$\\'$$ -- E'\\''"))
+                .isEqualTo("'a\\' || e'b\\\\' || E'''?' || $$\\'$$ -- E'\\''");
+    }
+
+    @Test
     void the_driver_restores_the_query_whose_question_marks_were_doubled() throws SQLException {
         for (String value : List.of(
                 "E'Say '\n'\\'why?\\' twice'",
@@ -63,7 +69,7 @@ class QueryTextTest {
             String query = "select " + value;
             assertThat(Parser.parseJdbcSql(QueryText.withoutParameters(query), true, true, false, false, true))
                     .extracting(parsed -> parsed.nativeSql)
-                    .containsExactly(query);
+                    .containsExactly(query.replace("\\'", "''"));
         }
     }
 
