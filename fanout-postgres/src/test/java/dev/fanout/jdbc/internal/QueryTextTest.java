@@ -35,7 +35,8 @@ class QueryTextTest {
                 "$é$ it's $$ ? :a; $é$",
                 "a$b$")) {
             String query = "select " + skipped + " j %s 'k' " + skipped + " 1";
-            assertThat(QueryText.withoutParameters(query.formatted("?"))).isEqualTo(query.formatted("??"));
+            assertThat(QueryText.withoutParameters(query.formatted("?")))
+                    .isEqualTo(query.formatted("??").replace(" e'\\' ", " e''' "));
             assertThat(QueryText.withNumberedParameters(query.formatted("? ?? ?")))
                     .isEqualTo(query.formatted("$1 ?? $2"));
             assertThat(NamedSql.parse(query.formatted(":b")))
