@@ -103,6 +103,29 @@ class QueueRecoveryCostTest extends CostFixture {
     }
 
     @Test
+    void a_running_consumer_drains_ten_times_the_requeued_items_for_at_most_twice_the_buffers_each() throws Exception {
+        Cost few = requeueAndConsume(1_000);
+        Cost many = requeueAndConsume(10_000);
+
+        assertThat(many.value()).as("%s, %s", few, many).isLessThanOrEqualTo(2 * few.value());
+    }
+
+    private Cost requeueAndConsume(int items) throws Exception {
+        try (Node node = new Node(1)) {
+            node.register(0, 1, "order");
+            node.insertEntities("dead", items);
+            node.insertDeadItems("dead");
+            node.database.execute("analyze");
+            node.consume(0, "i0");
+            node.resetCounts();
+
+            node.fanout.queue("jobs0").requeueAll();
+            node.awaitHandled(items);
+            return node.cost(BUFFERS, items);
+        }
+    }
+
+    @Test
     void a_consumer_drains_requeued_items_in_batches() throws Exception {
         try (Node node = new Node(1)) {
             node.register(0, 1, "order");
