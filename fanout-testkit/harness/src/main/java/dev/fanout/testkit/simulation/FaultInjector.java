@@ -167,9 +167,13 @@ final class FaultInjector {
                         context.tryRequest(() -> node.fanout().children().pause(name)));
         context.schedule(
                 // A long pause outlasts the short retention, and several passes of its worker.
-                randomSeconds(context.options().has(Fault.RETENTION) ? 20 : 5),
-                () -> context.tryRequest(
-                        () -> cluster.appendOnlyNode().fanout().children().resume(name)));
+                randomSeconds(context.options().has(Fault.RETENTION) ? 20 : 5), () -> {
+                    // Later, restoreChildren has resumed the child, and this would end a pause of a final check.
+                    if (context.isInjectingFaults()) {
+                        context.tryRequest(() ->
+                                cluster.appendOnlyNode().fanout().children().resume(name));
+                    }
+                });
     }
 
     /** Closes a process and starts a replacement, which may lack a child. */
