@@ -20,7 +20,6 @@ import org.apache.activemq.artemis.api.core.QueueConfiguration;
 import org.apache.activemq.artemis.api.core.RoutingType;
 import org.apache.activemq.artemis.core.config.Configuration;
 import org.apache.activemq.artemis.core.config.impl.ConfigurationImpl;
-import org.apache.activemq.artemis.core.server.JournalType;
 import org.apache.activemq.artemis.core.server.embedded.EmbeddedActiveMQ;
 import org.apache.activemq.artemis.jms.client.ActiveMQConnectionFactory;
 import org.junit.jupiter.api.AfterEach;
@@ -44,8 +43,8 @@ class JmsRecipeTest extends BrokerRecipe {
         Configuration configuration = new ConfigurationImpl()
                 .setSecurityEnabled(false)
                 .setJMXManagementEnabled(false)
-                .setJournalType(JournalType.NIO)
-                .setJournalFileSize(1 << 20)
+                // To read its journal at a restart, Artemis needs sun.misc.Unsafe, which Netty avoids on Java 25.
+                .setPersistenceEnabled(false)
                 .setMaxDiskUsage(-1)
                 .addAcceptorConfiguration("tcp", url)
                 .addQueueConfiguration(QueueConfiguration.of("orders").setRoutingType(RoutingType.ANYCAST));
