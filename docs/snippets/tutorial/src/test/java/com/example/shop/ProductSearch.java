@@ -3,19 +3,23 @@
 package com.example.shop;
 
 import dev.fanout.Event;
-import dev.fanout.spring.boot.FanoutProjection;
-import dev.fanout.spring.boot.OnEvent;
-import dev.fanout.spring.boot.OnReset;
+import dev.fanout.spring.boot.FanoutEvent;
+import dev.fanout.spring.boot.FanoutHandler;
 import java.util.List;
 import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.transaction.annotation.Transactional;
 import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.RequestParam;
 import org.springframework.web.bind.annotation.RestController;
 
 @RestController
-@FanoutProjection(name = "search", stream = "product", transactional = true)
+@Transactional
 class ProductSearch {
-    record Product(String name, String brand) {}
+    @FanoutEvent(type = "product.saved", entity = "product")
+    record Saved(String name, String brand) {}
+
+    @FanoutEvent(type = "product.deleted", entity = "product")
+    record Deleted() {}
 
     private final JdbcTemplate jdbc;
 
@@ -23,22 +27,17 @@ class ProductSearch {
         this.jdbc = jdbc;
     }
 
-    @OnEvent("product.saved")
-    void save(Product product, Event event) {
+    @FanoutHandler(value = "search", tables = "product_index")
+    void save(Saved product, Event event) {
         jdbc.update("""
                 insert into product_index values (?, concat_ws(' ', ?::text, ?::text))
                 on conflict (id) do update set title = excluded.title
                 """, event.entity().id(), product.brand(), product.name());
     }
 
-    @OnEvent("product.deleted")
-    void delete(Event event) {
+    @FanoutHandler("search")
+    void delete(Deleted noPayload, Event event) {
         jdbc.update("delete from product_index where id = ?", event.entity().id());
-    }
-
-    @OnReset
-    void reset() {
-        jdbc.update("delete from product_index");
     }
 
     @GetMapping("/search")

@@ -81,6 +81,11 @@ class TutorialTest {
 
         run("fanout status", "OK: …");
 
+        // The rebuild of a handler of documents restores the remaining product, and not the deleted one.
+        database.execute("update product_index set title = 'Apex Damage'");
+        run("fanout rebuild search --yes", "… table product_index had 1 row, and the rebuild gave it 1");
+        run("curl localhost:8080/search?q=apex", "[\"Apex Teapot\"]");
+
         CountDownLatch eightAtOnce = mail.holdUntilConnected(8);
         for (int id = 100; id < 108; id++) {
             shop.request("/orders", "id=" + id + "&email=eve@example.com&item=cup&cents=1");
