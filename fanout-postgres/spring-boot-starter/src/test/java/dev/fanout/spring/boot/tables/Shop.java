@@ -62,11 +62,12 @@ final class Shop implements AutoCloseable {
 
         void apply(Event event) {
             first.accept(event);
-            jdbc.update("insert into sale values (?, ?)", event.entity().id(), price);
+            int cents = price; // the test may change it during this call
+            jdbc.update("insert into sale values (?, ?)", event.entity().id(), cents);
             jdbc.update(
                     "insert into revenue values ('all', ?) on conflict on constraint one_total"
                             + " do update set cents = revenue.cents + excluded.cents",
-                    price);
+                    cents);
         }
 
         void onReplay(Runnable action) {
