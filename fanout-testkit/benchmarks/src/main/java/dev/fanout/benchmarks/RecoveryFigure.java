@@ -86,6 +86,7 @@ final class RecoveryFigure implements Figure {
 
     private static void byHand(TestDatabase database, int size, Meter meter) throws SQLException {
         try (Connection connection = database.connect()) {
+            database.execute(Sql.named("recovery-hand-create"));
             database.execute(Sql.named("recovery-hand-fill"), JobQueue.PAYLOAD, size);
             meter.measure("hand.list", size, () -> repeat(connection, "list", 1));
             meter.measure("hand.read", CALLS, () -> repeat(connection, "read", CALLS));

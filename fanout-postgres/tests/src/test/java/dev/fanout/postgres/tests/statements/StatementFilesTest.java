@@ -91,6 +91,7 @@ class StatementFilesTest {
                 "documents-create-imports",
                 "documents-install-baseline",
                 "audit-create-copy",
+                "recovery-hand-create",
                 "writer-create-trigger");
     }
 
