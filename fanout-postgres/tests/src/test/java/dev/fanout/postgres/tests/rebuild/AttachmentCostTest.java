@@ -28,11 +28,12 @@ class AttachmentCostTest {
         this.database = database;
     }
 
+    /** The planner scans the attachments while they are fewer than about 150. A scan at every size costs several times as much. */
     @Test
     void one_attachment_reads_as_many_buffers_among_300_children_as_among_30() throws Exception {
         long few = buffersOfFirstStart(30) / 30;
 
-        assertThat(buffersOfFirstStart(300) / 300).isPositive().isLessThanOrEqualTo(few * 5 / 4);
+        assertThat(buffersOfFirstStart(300) / 300).isPositive().isLessThanOrEqualTo(few * 3 / 2);
     }
 
     private long buffersOfFirstStart(int children) throws Exception {
