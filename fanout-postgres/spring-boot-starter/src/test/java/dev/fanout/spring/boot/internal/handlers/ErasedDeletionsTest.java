@@ -4,6 +4,7 @@ package dev.fanout.spring.boot.internal.handlers;
 import static dev.fanout.spring.boot.internal.handlers.Applications.TIMEOUT;
 import static dev.fanout.spring.boot.internal.handlers.Applications.engine;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import com.zaxxer.hikari.HikariDataSource;
 import dev.fanout.EntityRef;
@@ -159,6 +160,8 @@ class ErasedDeletionsTest {
 
             engine(context).erase(order(7));
             Drained.await(engine(context), TIMEOUT);
+            // A queue is drained when its items are enqueued.
+            await().atMost(TIMEOUT).until(() -> CALLS.stream().anyMatch(call -> call.startsWith("consumer")));
 
             Deleted deleted = new Deleted("acme", 7);
             assertThat(CALLS)
