@@ -209,7 +209,7 @@ class KeptHistoryTest {
             publish(context, order("o3"));
             assertRows(context, "o2", "o3");
         });
-        assertThat(policies()).containsExactlyInAnyOrder("customer", "order");
+        assertThat(policies()).containsExactlyInAnyOrder("customer", "order", "totals-handler-history");
     }
 
     @Test
@@ -246,17 +246,16 @@ class KeptHistoryTest {
     }
 
     @Test
-    void a_handler_whose_streams_cannot_be_joined_starts_and_the_status_reports_what_it_lacks() {
+    void a_new_handler_whose_streams_use_different_lanes_is_refused() {
         String lane = "fanout.streams.order.lane=1";
         shop().withPropertyValues(lane).run(context -> publish(context, new Registered("c1"), order("o1")));
 
         shop(Totals.class, CustomerTotals.class, Reset.class)
                 .withPropertyValues(lane)
-                .run(context -> {
-                    publish(context, order("o2"));
-                    assertThat(ROWS).containsExactlyInAnyOrder("c1", "o2");
-                    awaitIncomplete(context);
-                });
+                .run(context -> assertThat(context)
+                        .getFailure()
+                        .hasMessageContainingAll("different lanes", "fanout.streams.NAME.entities=customer,order"));
+        assertThat(policies()).containsExactlyInAnyOrder("customer", "order");
     }
 
     private static void awaitIncomplete(ApplicationContext context) {
