@@ -207,7 +207,8 @@ class KeptHistoryTest {
 
         shop(Totals.class, CustomerTotals.class, Reset.class).run(context -> {
             publish(context, order("o3"));
-            assertRows(context, "o2", "o3");
+            assertThat(ROWS).containsExactlyInAnyOrder("o2", "o3");
+            awaitIncomplete(context); // it has become a read model without the first events
         });
         assertThat(policies()).containsExactlyInAnyOrder("customer", "order", "totals-handler-history");
     }
