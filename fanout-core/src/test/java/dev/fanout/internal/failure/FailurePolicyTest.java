@@ -6,12 +6,14 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 
 import dev.fanout.ChildSpec;
 import dev.fanout.CodecException;
+import dev.fanout.HandlerTimeoutException;
 import dev.fanout.OutageException;
 import dev.fanout.Outcome;
 import dev.fanout.Settings;
 import dev.fanout.internal.runtime.FailureText;
 import java.io.IOException;
 import java.net.ConnectException;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletionException;
@@ -117,6 +119,16 @@ class FailurePolicyTest {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> CHILD.retryOn(IOException.class).noRetryOn(IOException.class))
                 .withMessageContaining("java.io.IOException in both retryOn and noRetryOn");
+    }
+
+    @Test
+    void a_call_that_timed_out_while_its_transaction_was_idle_is_no_failure_of_the_database() {
+        FailurePolicy policy = FailurePolicy.of(CHILD, Settings.defaults());
+        SQLException idle = new SQLException("idle in transaction", "25P03");
+
+        assertThat(policy.databaseState(Outcome.failed(idle))).isEqualTo("25P03");
+        assertThat(policy.databaseState(Outcome.failed(new HandlerTimeoutException(Duration.ofSeconds(1), idle))))
+                .isNull();
     }
 
     static final class ProductUnavailableException extends RuntimeException {
