@@ -72,7 +72,7 @@ final class ParkedProblemFinder {
         String cause = "the causes are listed with the parked entities";
         boolean needsOperator = true;
         if (causeQueries++ < MAX_CAUSE_QUERIES) {
-            List<ParkedEntity> oldest = store.parked().list(child.attachment(), 1);
+            List<ParkedEntity> oldest = store.parked().list(child.attachment(), 1, false);
             if (!oldest.isEmpty()) {
                 cause = statusLine(oldest.get(0).cause());
             } else {
@@ -118,18 +118,17 @@ final class ParkedProblemFinder {
     }
 
     /**
-     * Counts the waiting entities again, and returns whether one entity was parked both before and after that. A retry or
-     * a fallback can release an entity within milliseconds, so the first count may lack it only because it had left.
+     * Counts the waiting entities again, and returns whether the same entity was the oldest before and after that. A retry
+     * or a fallback can release an entity within milliseconds, so the first count may lack it only because it had left.
      */
     private boolean staysParked(Attachment attachment) {
-        List<ParkedEntity> oldest = store.parked().list(attachment, 1);
+        List<ParkedEntity> oldest = store.parked().list(attachment, 1, false);
         waiting = null;
         return waitingForRetry(attachment) != null
-                || oldest.stream()
-                        .anyMatch(before -> store.parked()
-                                .find(attachment, before.entity())
-                                .filter(after -> after.version() == before.version())
-                                .isPresent());
+                || store.parked().list(attachment, 1, false).stream()
+                        .anyMatch(after -> oldest.stream()
+                                .anyMatch(before ->
+                                        before.entity().equals(after.entity()) && before.version() == after.version()));
     }
 
     /** Reads the stored limit, because this process may not declare the child. */

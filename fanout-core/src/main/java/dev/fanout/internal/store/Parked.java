@@ -111,7 +111,19 @@ public interface Parked {
      * @param limit the maximum number of entities
      * @return the entities, longest parked first
      */
-    List<ParkedEntity> list(Layout.Attachment attachment, int limit);
+    default List<ParkedEntity> list(Layout.Attachment attachment, int limit) {
+        return list(attachment, limit, true);
+    }
+
+    /**
+     * Lists parked entities. Counting their events reads each event, which is too slow for a status.
+     *
+     * @param attachment the child's attachment
+     * @param limit the maximum number of entities
+     * @param counted false to return 0 as each entity's number of waiting events
+     * @return the entities, longest parked first
+     */
+    List<ParkedEntity> list(Layout.Attachment attachment, int limit, boolean counted);
 
     /**
      * A position in the order of parked entities: by parking time, then by entity number.

@@ -111,8 +111,18 @@ final class MemoryParked implements Parked {
     }
 
     @Override
-    public List<ParkedEntity> list(Layout.Attachment attachment, int limit) {
-        return nodeConnection.read(() -> database.parked.list(attachment.no(), limit, database.entities));
+    public List<ParkedEntity> list(Layout.Attachment attachment, int limit, boolean counted) {
+        return nodeConnection.read(() -> database.parked.list(attachment.no(), limit, database.entities)).stream()
+                .map(one -> new ParkedEntity(
+                        one.entity(),
+                        one.version(),
+                        one.event(),
+                        one.cause(),
+                        one.attempts(),
+                        one.parkedAt(),
+                        one.lastTriedAt(),
+                        counted ? one.waiting() : 0))
+                .toList();
     }
 
     @Override

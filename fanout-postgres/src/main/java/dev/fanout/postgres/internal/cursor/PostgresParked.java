@@ -441,10 +441,10 @@ public final class PostgresParked implements Parked {
     }
 
     @Override
-    public List<ParkedEntity> list(Attachment attachment, int limit) {
+    public List<ParkedEntity> list(Attachment attachment, int limit, boolean counted) {
         return connectionRunner.autocommit("listing parked entities", connection -> {
             try (NamedStatement call = statements.prepare(connection, "jdbc/plan-by-index", "cursor/list-parked")) {
-                call.add(attachment.no()).add(limit);
+                call.add(counted).add(attachment.no()).add(limit);
                 return call.results().skip(1).all(PostgresParked::entity);
             }
         });

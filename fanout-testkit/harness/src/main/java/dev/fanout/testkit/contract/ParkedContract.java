@@ -222,6 +222,10 @@ abstract class ParkedContract<T> extends StoreFixture<T> {
         assertThat(listed.get(1).event()).isEqualTo(records.get(0).event().id());
         assertThat(listed.get(1).waiting()).isEqualTo(2);
         assertThat(listed.get(1).attempts()).isEqualTo(3);
+        assertThat(store.parked().list(child("search"), 10, false))
+                .usingRecursiveFieldByFieldElementComparatorIgnoringFields("waiting")
+                .containsExactlyElementsOf(listed)
+                .allMatch(entity -> entity.waiting() == 0);
         assertThat(store.parked().list(child("search"), 1)).hasSize(1);
         assertThat(store.parked().list(child("table"), 10)).isEmpty();
     }
