@@ -49,7 +49,8 @@ class ErasedDeletionsTest {
     @FanoutEvent(type = "order.deleted", entity = "order", id = "no", tenant = "shop", deleted = true)
     record Deleted(String shop, long no) {}
 
-    record Reference(long orderId) {}
+    /** The wildcard also decodes a payload without this property, which Jackson 3 refuses for a primitive. */
+    record Reference(Long orderId) {}
 
     @EnableTransactionManagement(proxyTargetClass = true)
     static class Transactions {}
@@ -168,7 +169,7 @@ class ErasedDeletionsTest {
                     .containsOnly(
                             "single " + deleted,
                             "list " + deleted,
-                            "consumer " + new Reference(7),
+                            "consumer " + new Reference(7L),
                             "wildcard null",
                             "shared null");
         });
