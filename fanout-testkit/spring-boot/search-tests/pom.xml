@@ -135,13 +135,6 @@
           <version>${spring-data-opensearch.version}</version>
           <scope>test</scope>
         </dependency>
-        <dependency>
-          <!-- With Boot 4's version, the REST client of Spring Data OpenSearch fails to decompress responses. -->
-          <groupId>org.apache.httpcomponents.client5</groupId>
-          <artifactId>httpclient5</artifactId>
-          <version>5.5.2</version>
-          <scope>test</scope>
-        </dependency>
       </dependencies>
     </profile>
     <profile>
@@ -161,6 +154,16 @@
         <flyway.version>12.11.0</flyway.version>
         <junit.version>6.1.3</junit.version>
       </properties>
+      <dependencyManagement>
+        <dependencies>
+          <dependency>
+            <!-- Spring Data OpenSearch's own version fails to decompress responses with Boot 4's HttpClient. -->
+            <groupId>org.opensearch.client</groupId>
+            <artifactId>opensearch-rest-client</artifactId>
+            <version>3.10.1</version>
+          </dependency>
+        </dependencies>
+      </dependencyManagement>
       <dependencies>
         <dependency>
           <groupId>org.springframework.boot</groupId>
