@@ -47,26 +47,6 @@
       <artifactId>flyway-core</artifactId>
       <optional>true</optional>
     </dependency>
-    <!--
-      An empty jar whose version Spring Boot manages. On Boot 3.5, where Jackson 3 cannot link against the pinned
-      jackson-annotations, it supplies Jackson 2. On Boot 4 it supplies nothing. A direct dependency on Jackson 2 would
-      switch Hibernate's JSON columns on Boot 4 from Jackson 3 to Jackson 2.
-    -->
-    <dependency>
-      <groupId>org.springframework.boot</groupId>
-      <artifactId>spring-boot-starter-json</artifactId>
-      <version>${spring-boot.version}</version>
-      <exclusions>
-        <exclusion>
-          <groupId>org.springframework</groupId>
-          <artifactId>*</artifactId>
-        </exclusion>
-        <exclusion>
-          <groupId>org.springframework.boot</groupId>
-          <artifactId>*</artifactId>
-        </exclusion>
-      </exclusions>
-    </dependency>
     <!-- for dev.fanout.spring alone -->
     <dependency>
       <groupId>org.springframework</groupId>

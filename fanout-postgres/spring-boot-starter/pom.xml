@@ -17,12 +17,11 @@
     <maven.install.skip>false</maven.install.skip>
     <maven.deploy.skip>false</maven.deploy.skip>
     <automatic.module.name>dev.fanout.spring.boot</automatic.module.name>
-    <!-- Boot 3.5's versions replace the parent's. Boot's own dependencies do not converge. -->
-    <hibernate.version>6.6.53.Final</hibernate.version>
-    <jpa.version>3.1.0</jpa.version>
-    <jackson2.version>2.21.4</jackson2.version>
-    <flyway.version>11.7.2</flyway.version>
-    <hikaricp.version>6.3.3</hikaricp.version>
+    <!-- Boot's versions replace the parent's. Boot's own dependencies do not converge. -->
+    <jackson2.version>${boot.jackson2.version}</jackson2.version>
+    <jackson3.version>${boot.jackson3.version}</jackson3.version>
+    <flyway.version>${boot.flyway.version}</flyway.version>
+    <junit.version>${boot.junit.version}</junit.version>
     <enforcer.skip>true</enforcer.skip>
   </properties>
 

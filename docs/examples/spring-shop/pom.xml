@@ -16,11 +16,11 @@
   <description>Not published: a Spring Boot service with four projections and the web console.</description>
 
   <properties>
-    <!-- Boot 3.5's versions replace the parent's. Boot's own dependencies do not converge. -->
-    <hibernate.version>6.6.53.Final</hibernate.version>
-    <jpa.version>3.1.0</jpa.version>
-    <jackson2.version>2.21.4</jackson2.version>
-    <hikaricp.version>6.3.3</hikaricp.version>
+    <!-- Boot's versions replace the parent's. Boot's own dependencies do not converge. -->
+    <jackson2.version>${boot.jackson2.version}</jackson2.version>
+    <jackson3.version>${boot.jackson3.version}</jackson3.version>
+    <flyway.version>${boot.flyway.version}</flyway.version>
+    <junit.version>${boot.junit.version}</junit.version>
     <enforcer.skip>true</enforcer.skip>
   </properties>
 
