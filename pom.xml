@@ -609,7 +609,6 @@
       <id>long</id>
       <modules>
         <module>fanout-testkit/benchmarks</module>
-        <module>fanout-postgres/spring-boot-starter/boot4-tests</module>
         <module>fanout-postgres/spring-boot-starter/host-tests</module>
         <module>fanout-postgres/console/spring-tests</module>
         <module>fanout-testkit/spring-boot/boot4-tests</module>

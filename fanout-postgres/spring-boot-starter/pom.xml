@@ -11,7 +11,7 @@
   </parent>
   <artifactId>fanout-spring-boot-starter</artifactId>
   <name>fanout-spring-boot-starter</name>
-  <description>Auto-configuration for Spring Boot 3.5 and 4.</description>
+  <description>Auto-configuration for Spring Boot 4.</description>
 
   <properties>
     <maven.install.skip>false</maven.install.skip>
@@ -62,15 +62,19 @@
       <artifactId>spring-boot-starter-actuator</artifactId>
       <optional>true</optional>
     </dependency>
-    <!-- Boot 4's health API, for compilation only -->
+    <!-- The sinks read the connection details of these two modules. -->
     <dependency>
       <groupId>org.springframework.boot</groupId>
-      <artifactId>spring-boot-health</artifactId>
-      <version>${spring-boot4.version}</version>
-      <scope>provided</scope>
+      <artifactId>spring-boot-kafka</artifactId>
+      <optional>true</optional>
+    </dependency>
+    <dependency>
+      <groupId>org.springframework.boot</groupId>
+      <artifactId>spring-boot-elasticsearch</artifactId>
+      <optional>true</optional>
       <exclusions>
         <exclusion>
-          <groupId>*</groupId>
+          <groupId>co.elastic.clients</groupId>
           <artifactId>*</artifactId>
         </exclusion>
       </exclusions>
@@ -148,7 +152,7 @@
     <!-- The libraries in test scope test fanout inside applications that use them. -->
     <dependency>
       <groupId>org.springframework.boot</groupId>
-      <artifactId>spring-boot-starter-web</artifactId>
+      <artifactId>spring-boot-starter-webmvc</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>
@@ -207,7 +211,7 @@
     </dependency>
     <dependency>
       <groupId>org.springframework.boot</groupId>
-      <artifactId>spring-boot-starter-json</artifactId>
+      <artifactId>spring-boot-starter-jackson</artifactId>
       <scope>test</scope>
     </dependency>
     <!-- This registry, the bridge and datasource-micrometer test meter names and trace propagation. -->
@@ -219,6 +223,11 @@
     <dependency>
       <groupId>io.micrometer</groupId>
       <artifactId>micrometer-tracing-bridge-otel</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.springframework.boot</groupId>
+      <artifactId>spring-boot-micrometer-tracing</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>
@@ -257,6 +266,7 @@
     <dependency>
       <groupId>org.springframework.retry</groupId>
       <artifactId>spring-retry</artifactId>
+      <version>2.0.13</version>
       <scope>test</scope>
     </dependency>
     <dependency>
@@ -292,13 +302,15 @@
       <plugin>
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
-          <!-- Boot 4's health auto-configuration clashes with Boot 3's. -->
           <classpathDependencyExcludes>
-            <exclude>org.springframework.boot:spring-boot-health</exclude>
             <!-- The starter must load without the sinks. The test starter's module tests them. -->
             <exclude>dev.fanout:fanout-opensearch</exclude>
             <exclude>org.opensearch.client:opensearch-java</exclude>
             <exclude>org.apache.httpcomponents.client5:httpclient5</exclude>
+            <exclude>org.springframework.boot:spring-boot-elasticsearch</exclude>
+            <exclude>org.springframework.boot:spring-boot-kafka</exclude>
+            <exclude>org.springframework.kafka:spring-kafka</exclude>
+            <exclude>org.apache.kafka:kafka-clients</exclude>
           </classpathDependencyExcludes>
         </configuration>
       </plugin>

@@ -11,8 +11,6 @@ open module dev.fanout.postgres {
     requires static flyway.core;
     requires static jakarta.persistence;
     requires static org.jspecify;
-    requires static spring.beans;
-    requires static spring.context;
     requires static spring.core;
     requires static spring.jdbc;
     requires static spring.orm;

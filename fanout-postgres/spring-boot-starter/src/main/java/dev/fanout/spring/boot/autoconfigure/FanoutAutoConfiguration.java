@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.spring.boot.autoconfigure;
 
+import org.springframework.boot.jdbc.autoconfigure.DataSourceAutoConfiguration;
 import dev.fanout.Codec;
 import dev.fanout.DeliveryContext;
 import dev.fanout.Fanout;
@@ -55,10 +56,7 @@ import org.springframework.util.ClassUtils;
  * context. An application's own {@link Fanout} bean replaces the engine and is started and stopped in the same way.
  */
 @AutoConfiguration(
-        afterName = {
-            "org.springframework.boot.autoconfigure.jdbc.DataSourceAutoConfiguration",
-            "org.springframework.boot.jdbc.autoconfigure.DataSourceAutoConfiguration"
-        })
+        after = DataSourceAutoConfiguration.class)
 @ConditionalOnSwitch(name = "fanout.enabled", matchIfMissing = true)
 @EnableConfigurationProperties(FanoutProperties.class)
 @Import(DatabaseInitializationDependencyConfigurer.class)
@@ -157,7 +155,7 @@ public final class FanoutAutoConfiguration {
                         && RefusalReason.SCHEMA_NOT_PREPARED.matches(failure)
                 ? new StartRefusedException(
                         "fanout.migration is flyway, but Flyway has not prepared fanout's schema for this role: check that"
-                                + " Flyway is enabled (Spring Boot 4 needs spring-boot-starter-flyway) and connects to fanout's"
+                                + " Flyway is enabled (Spring Boot needs spring-boot-starter-flyway) and connects to fanout's"
                                 + " database. If you configure Flyway or its callbacks yourself, add the bean fanoutFlywayCallback,"
                                 + " and move your callbacks out of the package db.callback, where they make Flyway drop all others",
                         failure)

@@ -9,7 +9,6 @@ import dev.fanout.spring.boot.internal.ConditionalOnSwitch;
 import dev.fanout.spring.boot.internal.DataSourceSelection;
 import dev.fanout.spring.boot.internal.FanoutProperties;
 import dev.fanout.spring.boot.internal.PropertyMapping;
-import java.lang.reflect.Proxy;
 import java.util.ArrayList;
 import java.util.List;
 import org.flywaydb.core.Flyway;
@@ -25,7 +24,6 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Lazy;
 import org.springframework.util.ClassUtils;
-import org.springframework.util.ReflectionUtils;
 
 /**
  * Adds a {@link FanoutCallback} to Boot's Flyway if {@code fanout.migration=flyway}. It also does so with {@code
@@ -46,8 +44,7 @@ public final class FanoutFlywayAutoConfiguration {
                     || !ClassUtils.isPresent("org.flywaydb.database.postgresql.PostgreSQLDatabaseType", loader)) {
                 throw new StartRefusedException(
                         "fanout.migration is flyway, but Flyway or its PostgreSQL module is not on"
-                                + " the class path: add org.flywaydb:flyway-core and org.flywaydb:flyway-database-postgresql, and"
-                                + " on Spring Boot 4 also spring-boot-starter-flyway");
+                                + " the class path: add spring-boot-starter-flyway and org.flywaydb:flyway-database-postgresql");
             }
         };
     }
@@ -58,27 +55,17 @@ public final class FanoutFlywayAutoConfiguration {
     @EnableConfigurationProperties(FanoutProperties.class)
     static class WithFlyway {
 
-        /**
-         * Lazy, because a context without Flyway may have no data source. A proxy, because Spring inspects a bean's methods, and
-         * the callback's bridge methods name a type that the Flyway of Boot 3.5 lacks.
-         */
+        /** Lazy, because a context without Flyway may have no data source. */
         @Bean
         @Lazy
-        @SuppressWarnings("ReferenceEquality") // identity is meant
         Callback fanoutFlywayCallback(FanoutProperties properties, ListableBeanFactory beans) {
             beans.getBeanProvider(AmbiguousValues.class).getIfAvailable(); // refuses before Flyway stores the streams
             List<StreamSpec> streams = properties.streams().entrySet().stream()
                     .map(stream -> PropertyMapping.stream(stream.getKey(), stream.getValue()))
                     .filter(stream -> !stream.entityTypes().isEmpty())
                     .toList();
-            FanoutCallback callback = new FanoutCallback(properties.schema(), DataSourceSelection.select(beans))
+            return new FanoutCallback(properties.schema(), DataSourceSelection.select(beans))
                     .streams(PropertyMapping.settings(properties), streams);
-            return (Callback) Proxy.newProxyInstance(
-                    Callback.class.getClassLoader(),
-                    new Class<?>[] {Callback.class},
-                    (proxy, method, arguments) -> method.getName().equals("equals")
-                            ? proxy == arguments[0]
-                            : ReflectionUtils.invokeMethod(method, callback, arguments));
         }
 
         @Bean

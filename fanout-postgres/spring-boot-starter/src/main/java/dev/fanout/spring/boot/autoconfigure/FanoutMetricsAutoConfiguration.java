@@ -24,10 +24,7 @@ import org.springframework.context.annotation.Bean;
  */
 @AutoConfiguration(
         after = FanoutAutoConfiguration.class,
-        afterName = {
-            "org.springframework.boot.actuate.autoconfigure.metrics.CompositeMeterRegistryAutoConfiguration",
-            "org.springframework.boot.micrometer.metrics.autoconfigure.CompositeMeterRegistryAutoConfiguration"
-        })
+        afterName = "org.springframework.boot.micrometer.metrics.autoconfigure.CompositeMeterRegistryAutoConfiguration")
 @ConditionalOnSwitch(
         name = {"fanout.enabled", "fanout.metrics.enabled"},
         matchIfMissing = true)

@@ -23,10 +23,7 @@ import org.springframework.core.annotation.Order;
  * an {@code ObservationRegistry}. A bean named {@code fanoutTracingCustomizer} replaces both.
  */
 @AutoConfiguration(
-        afterName = {
-            "org.springframework.boot.actuate.autoconfigure.tracing.MicrometerTracingAutoConfiguration",
-            "org.springframework.boot.micrometer.tracing.autoconfigure.MicrometerTracingAutoConfiguration"
-        })
+        afterName = "org.springframework.boot.micrometer.tracing.autoconfigure.MicrometerTracingAutoConfiguration")
 @ConditionalOnSwitch(name = "fanout.enabled", matchIfMissing = true)
 public final class FanoutTracingAutoConfiguration {
 

@@ -18,9 +18,9 @@ public final class ApplicationCodec {
     // Class names, because either version may be absent.
     private static final Jackson JACKSON2 = new Jackson(
             "com.fasterxml.jackson.databind.ObjectMapper",
-            List.of("spring.jackson.deserialization", "spring.jackson2.deserialization"));
+            "spring.jackson2.deserialization");
     private static final Jackson JACKSON3 =
-            new Jackson("tools.jackson.databind.ObjectMapper", List.of("spring.jackson.datatype.datetime"));
+            new Jackson("tools.jackson.databind.ObjectMapper", "spring.jackson.datatype.datetime");
 
     private ApplicationCodec() {}
 
@@ -41,14 +41,13 @@ public final class ApplicationCodec {
                 .orElseGet(Codec::defaultCodec);
     }
 
-    private record Jackson(String mapperClass, List<String> featurePrefixes) {
+    private record Jackson(String mapperClass, String featurePrefix) {
 
         /** Jackson enables the feature by default, so only the property shows that the application has chosen it. */
         boolean configuresOffsets(ApplicationContext context) {
-            Binder binder = Binder.get(context.getEnvironment());
-            return featurePrefixes.stream()
-                    .anyMatch(prefix -> binder.bind(prefix + ".adjust-dates-to-context-time-zone", String.class)
-                            .isBound());
+            return Binder.get(context.getEnvironment())
+                    .bind(featurePrefix + ".adjust-dates-to-context-time-zone", String.class)
+                    .isBound();
         }
 
         Optional<Codec> codec(ApplicationContext context) {

@@ -50,7 +50,7 @@ public final class FanoutRuntimeHints implements RuntimeHintsRegistrar {
         hints.proxies().registerJdkProxy(Connection.class, SharedTransaction.class);
         hints.proxies().registerJdkProxy(Connection.class, SharedTransaction.class, Flushable.class);
         for (String type : List.of("com.zaxxer.hikari.pool.HikariPool", "com.zaxxer.hikari.util.ConcurrentBag")) {
-            hints.reflection().registerType(TypeReference.of(type), MemberCategory.DECLARED_FIELDS);
+            hints.reflection().registerType(TypeReference.of(type), MemberCategory.ACCESS_DECLARED_FIELDS);
         }
         for (String type : CALLED_BY_NAME) {
             hints.reflection().registerType(TypeReference.of(type), MemberCategory.INVOKE_PUBLIC_METHODS);

@@ -7,7 +7,6 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
-import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.context.properties.bind.DataObjectPropertyName;
 import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
 import org.springframework.boot.context.properties.source.ConfigurationPropertyName.Form;
@@ -46,15 +45,6 @@ public final class UnknownProperties {
      * @throws StartRefusedException if a key is unknown
      */
     public static void reject(Environment environment) {
-        // An environment variable counts too, because ignoring it would repeat calls that the application has limited.
-        if (Binder.get(environment)
-                .bind("fanout.retry-transient-failures", String.class)
-                .isBound()) {
-            throw new StartRefusedException(
-                    "the property fanout.retry-transient-failures no longer exists, because fanout"
-                            + " retries every failure for three days: remove it. To give up sooner, set maxAttempts or noRetryOn on"
-                            + " the handler, projection or consumer");
-        }
         Set<String> unknown = new TreeSet<>();
         for (ConfigurationPropertySource source : ConfigurationPropertySources.get(environment)) {
             if (source instanceof IterableConfigurationPropertySource names

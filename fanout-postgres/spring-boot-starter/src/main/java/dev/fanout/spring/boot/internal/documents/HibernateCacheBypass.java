@@ -68,7 +68,6 @@ final class HibernateCacheBypass {
 
     private static void bypassInLoader(EntityManager entities, HibernateCacheDetector detector) {
         if (LoaderCall.current() != null) {
-            // Hibernate 6 takes the mode of find(..) from these properties, and ignores Session.setCacheMode there.
             entities.setProperty("jakarta.persistence.cache.retrieveMode", CacheRetrieveMode.BYPASS);
             // A backfill would otherwise evict the application's entries.
             entities.setProperty("jakarta.persistence.cache.storeMode", CacheStoreMode.BYPASS);

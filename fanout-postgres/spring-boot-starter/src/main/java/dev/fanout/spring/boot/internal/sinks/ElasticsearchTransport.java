@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.spring.boot.internal.sinks;
 
-import static dev.fanout.spring.boot.internal.sinks.HostSettings.get;
+import org.jspecify.annotations.Nullable;
+import org.springframework.boot.elasticsearch.autoconfigure.ElasticsearchConnectionDetails;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.net.URI;
 import java.time.Duration;
 import java.util.Base64;
 import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
@@ -44,10 +44,10 @@ final class ElasticsearchTransport {
 
     static OpenSearchTransport create(HostSettings host) {
         ElasticsearchTransport transport = new ElasticsearchTransport(host);
-        Object details = transport.prefix.equals("opensearch.")
-                ? null
-                : host.details("elasticsearch", "ElasticsearchConnectionDetails");
-        return details == null ? transport.fromProperties() : transport.fromDetails(details);
+        boolean mayHaveDetails = !transport.prefix.equals("opensearch.")
+                && host.has("org.springframework.boot.elasticsearch.autoconfigure.ElasticsearchConnectionDetails");
+        OpenSearchTransport fromDetails = mayHaveDetails ? FromConnectionDetails.build(transport) : null;
+        return fromDetails != null ? fromDetails : transport.fromProperties();
     }
 
     private OpenSearchTransport fromProperties() {
@@ -60,32 +60,17 @@ final class ElasticsearchTransport {
         return build(host.text(prefix + "path-prefix"), bundle(host.text(prefix + "restclient.ssl.bundle")));
     }
 
-    private OpenSearchTransport fromDetails(Object details) {
-        String login = get(details, "getUsername", "") + ":" + get(details, "getPassword", "");
-        // Boot 3.5's details have no API key.
-        Object apiKey = get(details, "getApiKey", login.equals(":") ? host.text(prefix + "api-key") : "");
-        for (Object node : (List<?>) get(details, "getNodes", List.of())) {
-            String own = get(node, "username", "") + ":" + get(node, "password", "");
-            String scheme = get(node, "protocol", "").toString().toLowerCase(Locale.ROOT);
-            add(
-                    new HttpHost(scheme, (String) get(node, "hostname", ""), (int) get(node, "port", -1)),
-                    (String) apiKey,
-                    own.equals(":") ? login : own);
-        }
-        return build((String) get(details, "getPathPrefix", ""), get(details, "getSslBundle", ""));
-    }
-
     private void add(HttpHost node, String apiKey, String login) {
         String basic =
                 login.startsWith(":") ? "" : "Basic " + Base64.getEncoder().encodeToString(login.getBytes(UTF_8));
         nodes.put(node, apiKey.isEmpty() ? basic : "ApiKey " + apiKey);
     }
 
-    private Object bundle(String name) {
-        SslBundles bundles = host.bean(SslBundles.class);
+    private @Nullable SslBundle bundle(String name) {
         if (name.isEmpty()) {
-            return name;
+            return null;
         }
+        SslBundles bundles = host.bean(SslBundles.class);
         if (bundles == null || !bundles.getBundleNames().contains(name)) {
             throw new IllegalArgumentException(prefix + "restclient.ssl.bundle names the unknown bundle '" + name
                     + "'; define it under spring.ssl.bundle");
@@ -93,7 +78,7 @@ final class ElasticsearchTransport {
         return bundles.getBundle(name);
     }
 
-    private OpenSearchTransport build(String pathPrefix, Object ssl) {
+    private OpenSearchTransport build(String pathPrefix, @Nullable SslBundle bundle) {
         if (nodes.isEmpty()) {
             throw new IllegalArgumentException(prefix + "uris is empty; set it to a URI such as https://host:9200");
         }
@@ -104,7 +89,7 @@ final class ElasticsearchTransport {
                         .setSocketTimeout(timeout("socket-timeout", 30))
                         .build())
                 .useSystemProperties();
-        if (ssl instanceof SslBundle bundle) {
+        if (bundle != null) {
             connections.setTlsStrategy(new DefaultClientTlsStrategy(
                     bundle.createSslContext(),
                     bundle.getOptions().getEnabledProtocols(),
@@ -146,5 +131,31 @@ final class ElasticsearchTransport {
             // reported below
         }
         throw new IllegalArgumentException(prefix + "uris has an invalid URI; use the form https://host:9200");
+    }
+
+    /** Reads details such as those of a {@code @ServiceConnection}. Loaded only if Boot's Elasticsearch module is on the class path. */
+    private static final class FromConnectionDetails {
+
+        private FromConnectionDetails() {}
+
+        static @Nullable OpenSearchTransport build(ElasticsearchTransport transport) {
+            ElasticsearchConnectionDetails details = transport.host.bean(ElasticsearchConnectionDetails.class);
+            if (details == null) {
+                return null;
+            }
+            String login = login(details.getUsername(), details.getPassword());
+            String apiKey = Objects.requireNonNullElse(
+                    details.getApiKey(), login.equals(":") ? transport.host.text(transport.prefix + "api-key") : "");
+            for (ElasticsearchConnectionDetails.Node node : details.getNodes()) {
+                String own = login(node.username(), node.password());
+                String scheme = node.protocol().name().toLowerCase(Locale.ROOT);
+                transport.add(new HttpHost(scheme, node.hostname(), node.port()), apiKey, own.equals(":") ? login : own);
+            }
+            return transport.build(Objects.requireNonNullElse(details.getPathPrefix(), ""), details.getSslBundle());
+        }
+
+        private static String login(@Nullable String username, @Nullable String password) {
+            return Objects.requireNonNullElse(username, "") + ":" + Objects.requireNonNullElse(password, "");
+        }
     }
 }

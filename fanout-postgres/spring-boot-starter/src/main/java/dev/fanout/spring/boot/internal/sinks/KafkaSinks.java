@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.spring.boot.internal.sinks;
 
-import static dev.fanout.spring.boot.internal.sinks.HostSettings.get;
-
+import org.springframework.kafka.core.ProducerFactory;
+import org.springframework.boot.kafka.autoconfigure.KafkaConnectionDetails;
 import java.lang.reflect.Method;
 import java.util.HashMap;
 import java.util.List;
@@ -10,7 +10,6 @@ import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.bind.Bindable;
-import org.springframework.boot.ssl.SslBundle;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
@@ -21,8 +20,9 @@ final class KafkaSinks {
 
     static Object create(
             ConfiguredSink sink, String topic, String source, boolean tombstonePayloads, HostSettings host) {
-        Object factory = host.bean("org.springframework.kafka.core.ProducerFactory");
-        Object settings = factory != null ? get(factory, "getConfigurationProperties", Map.of()) : settings(host);
+        Map<String, Object> ofFactory =
+                host.has("org.springframework.kafka.core.ProducerFactory") ? FromProducerFactory.settings(host) : null;
+        Map<String, Object> settings = ofFactory != null ? ofFactory : settings(host);
         Method start = ClassUtils.getMethod(sink.type(), "builder", Map.class, String.class);
         Object builder = sink.check(".topic", () -> call(start, null, settings, topic));
         sink.check(
@@ -42,21 +42,15 @@ final class KafkaSinks {
             }
         }
         Map<String, Object> settings = new HashMap<>(map(host, "spring.kafka.properties"));
-        Object servers =
+        List<String> servers =
                 List.of(host.value("spring.kafka.bootstrap-servers", String[].class, new String[] {"localhost:9092"}));
-        Object protocol = host.text("spring.kafka.security.protocol");
-        Object details = host.details("kafka", "KafkaConnectionDetails");
-        if (details != null) {
-            Object producer = get(details, "getProducer", details);
-            if (get(producer, "getSslBundle", "") instanceof SslBundle) {
-                throw needsBootSupport("the SSL bundle of the connection details");
-            }
-            settings.put("bootstrap.servers", get(producer, "getBootstrapServers", servers));
-            protocol = get(producer, "getSecurityProtocol", protocol);
-        }
         settings.putIfAbsent("bootstrap.servers", servers);
-        if (!protocol.equals("")) {
+        String protocol = host.text("spring.kafka.security.protocol");
+        if (!protocol.isEmpty()) {
             settings.put("security.protocol", protocol);
+        }
+        if (host.has("org.springframework.boot.kafka.autoconfigure.KafkaConnectionDetails")) {
+            FromConnectionDetails.override(settings, host);
         }
         return settings;
     }
@@ -69,10 +63,43 @@ final class KafkaSinks {
 
     private static IllegalArgumentException needsBootSupport(String setting) {
         return new IllegalArgumentException(setting + " needs Boot's Kafka support;"
-                + " add the dependency spring-kafka, or on Boot 4 spring-boot-starter-kafka");
+                + " add the dependency spring-boot-starter-kafka");
     }
 
     private static Object call(Method method, @Nullable Object target, Object... arguments) {
         return Objects.requireNonNull(ReflectionUtils.invokeMethod(method, target, arguments));
+    }
+
+    /** Loaded only if Spring Kafka is on the class path. */
+    private static final class FromProducerFactory {
+
+        private FromProducerFactory() {}
+
+        static @Nullable Map<String, Object> settings(HostSettings host) {
+            ProducerFactory<?, ?> factory = host.bean(ProducerFactory.class);
+            return factory == null ? null : factory.getConfigurationProperties();
+        }
+    }
+
+    /** Reads details such as those of a {@code @ServiceConnection}. Loaded only if Boot's Kafka module is on the class path. */
+    private static final class FromConnectionDetails {
+
+        private FromConnectionDetails() {}
+
+        static void override(Map<String, Object> settings, HostSettings host) {
+            KafkaConnectionDetails details = host.bean(KafkaConnectionDetails.class);
+            if (details == null) {
+                return;
+            }
+            KafkaConnectionDetails.Configuration producer = details.getProducer();
+            if (producer.getSslBundle() != null) {
+                throw needsBootSupport("the SSL bundle of the connection details");
+            }
+            settings.put("bootstrap.servers", producer.getBootstrapServers());
+            String protocol = producer.getSecurityProtocol();
+            if (protocol != null && !protocol.isEmpty()) {
+                settings.put("security.protocol", protocol);
+            }
+        }
     }
 }

@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.spring.boot.internal.sinks;
 
-import static dev.fanout.spring.boot.internal.sinks.HostSettings.get;
+import org.springframework.util.ReflectionUtils;
+import org.springframework.util.ClassUtils;
+import java.util.Objects;
+import java.lang.reflect.Method;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.fanout.EntityRef;
@@ -28,6 +31,8 @@ import org.springframework.core.io.Resource;
 final class OpenSearchSinks {
 
     private static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(20);
+    private static final String MAPPING_CONTEXT =
+            "org.springframework.data.elasticsearch.core.mapping.SimpleElasticsearchMappingContext";
 
     private OpenSearchSinks() {}
 
@@ -75,8 +80,9 @@ final class OpenSearchSinks {
     /** Spring Data reads {@code _id} into the entity's id, and its own failure cannot name the property. */
     private static void warnOfRepository(ConfiguredSink sink, String index, HostSettings host) {
         try {
-            Object context =
-                    host.bean("org.springframework.data.elasticsearch.core.mapping.SimpleElasticsearchMappingContext");
+            Object context = host.has(MAPPING_CONTEXT)
+                    ? host.bean(ClassUtils.resolveClassName(MAPPING_CONTEXT, host.beans().getBeanClassLoader()))
+                    : null;
             for (Object entity :
                     context == null ? List.of() : (Collection<?>) get(context, "getPersistentEntities", List.of())) {
                 if (!get(entity, "getIdProperty", "").equals("")
@@ -93,6 +99,13 @@ final class OpenSearchSinks {
         } catch (RuntimeException unreadable) {
             // An index name may depend on the request, and this is only advice.
         }
+    }
+
+    /** Calls a getter of Spring Data, which this module does not compile against. Returns the default in place of null. */
+    private static Object get(Object target, String getter, Object standard) {
+        Method method = ClassUtils.getMethod(target.getClass(), getter, new Class<?>[0]);
+        ReflectionUtils.makeAccessible(method);
+        return Objects.requireNonNullElse(ReflectionUtils.invokeMethod(method, target), standard);
     }
 
     private static OpenSearchClient client(ConfiguredSink sink, HostSettings host) {

@@ -122,7 +122,7 @@ public final class CachedContexts {
                 .toList();
     }
 
-    /** Spring 7 may have paused the whole context since, and then starts its beans itself. */
+    /** Spring may have paused the whole context since, and then starts its beans itself. */
     private static void resume(ConfigurableApplicationContext context) {
         List<SmartLifecycle> stopped = PAUSED.remove(context);
         if (stopped != null && context.isActive() && context.isRunning()) {

@@ -23,7 +23,7 @@ import org.springframework.test.context.support.AbstractTestExecutionListener;
 import org.springframework.util.ClassUtils;
 
 /**
- * Tracks which contexts the running tests use, and has {@link CachedContexts} pause the others. Spring 7 pauses idle contexts itself,
+ * Tracks which contexts the running tests use, and has {@link CachedContexts} pause the others. Spring pauses idle contexts itself,
  * but not that of a class whose nested class runs in another context.
  */
 final class ContextSwitchListener extends AbstractTestExecutionListener implements ContextCustomizerFactory {

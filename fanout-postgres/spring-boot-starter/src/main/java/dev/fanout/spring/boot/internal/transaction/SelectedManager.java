@@ -2,7 +2,6 @@
 package dev.fanout.spring.boot.internal.transaction;
 
 import dev.fanout.spring.boot.internal.DataSourceSelection;
-import java.lang.reflect.AnnotatedElement;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -19,14 +18,9 @@ import org.springframework.transaction.TransactionManager;
 import org.springframework.transaction.interceptor.TransactionAspectSupport;
 import org.springframework.transaction.interceptor.TransactionAttribute;
 import org.springframework.transaction.support.AbstractPlatformTransactionManager;
-import org.springframework.util.ClassUtils;
 
 /** The transaction manager that Spring selects for a {@code @Transactional} method. */
 public final class SelectedManager {
-
-    /** Since Spring 6.2, a {@code @Qualifier} on the bean's class also selects the manager. */
-    private static final boolean READS_CLASS_QUALIFIER =
-            ClassUtils.hasMethod(BeanFactoryAnnotationUtils.class, "getQualifierValue", AnnotatedElement.class);
 
     private final ConfigurableListableBeanFactory beans;
     private final String qualifier;
@@ -41,7 +35,8 @@ public final class SelectedManager {
     public SelectedManager(ConfigurableListableBeanFactory beans, Class<?> type, TransactionAttribute attribute) {
         this.beans = beans;
         String named = Objects.requireNonNullElse(attribute.getQualifier(), "");
-        Qualifier onClass = READS_CLASS_QUALIFIER ? AnnotationUtils.getAnnotation(type, Qualifier.class) : null;
+        // A qualifier on the bean's class also selects the manager.
+        Qualifier onClass = AnnotationUtils.getAnnotation(type, Qualifier.class);
         this.qualifier = named.isBlank() && onClass != null && isQualifier(onClass.value()) ? onClass.value() : named;
     }
 

@@ -5,8 +5,8 @@ import dev.fanout.Fanout;
 import org.springframework.boot.health.contributor.AbstractHealthIndicator;
 import org.springframework.boot.health.contributor.Health;
 
-/** The health indicator for the API of Spring Boot 4. */
-public final class Boot4HealthIndicator extends AbstractHealthIndicator {
+/** Reports the engine's status to Actuator's health endpoint. */
+public final class FanoutHealthIndicator extends AbstractHealthIndicator {
 
     private final Fanout<?> fanout;
     private final boolean strict;
@@ -17,7 +17,7 @@ public final class Boot4HealthIndicator extends AbstractHealthIndicator {
      * @param fanout the engine
      * @param strict whether stuck delivery is DOWN
      */
-    public Boot4HealthIndicator(Fanout<?> fanout, boolean strict) {
+    public FanoutHealthIndicator(Fanout<?> fanout, boolean strict) {
         super("fanout health check failed");
         this.fanout = fanout;
         this.strict = strict;
