@@ -187,7 +187,6 @@
       <properties>
         <bench.peers>DebeziumContender,AxonContender,AxonTrackingContender,ModulithContender</bench.peers>
         <debezium.version>3.7.1.Final</debezium.version>
-        <!-- 5 needs Java 21 -->
         <axon.version>4.13.0</axon.version>
         <db-scheduler.version>16.7.1</db-scheduler.version>
         <hibernate-search.version>8.1.2.Final</hibernate-search.version>
@@ -312,7 +311,18 @@
       <properties>
         <bench.phase>test-compile</bench.phase>
         <bench.scope>test</bench.scope>
+        <lucene.version>${opensearch-lucene.version}</lucene.version>
       </properties>
+      <dependencyManagement>
+        <dependencies>
+          <!-- The OpenSearch server calls a method of the YAML parser that later versions lack. -->
+          <dependency>
+            <groupId>tools.jackson.dataformat</groupId>
+            <artifactId>jackson-dataformat-yaml</artifactId>
+            <version>${opensearch-yaml.version}</version>
+          </dependency>
+        </dependencies>
+      </dependencyManagement>
       <dependencies>
         <dependency>
           <groupId>dev.fanout</groupId>

@@ -18,6 +18,7 @@
     <maven.deploy.skip>false</maven.deploy.skip>
     <automatic.module.name>dev.fanout.opensearch</automatic.module.name>
     <opensearch-java.version>3.11.1</opensearch-java.version>
+    <lucene.version>${opensearch-lucene.version}</lucene.version>
     <elasticsearch.version>8.19.21</elasticsearch.version>
   </properties>
 
@@ -28,6 +29,12 @@
         <groupId>jakarta.json</groupId>
         <artifactId>jakarta.json-api</artifactId>
         <version>2.1.3</version>
+      </dependency>
+      <!-- The OpenSearch server calls a method of the YAML parser that later versions lack. -->
+      <dependency>
+        <groupId>tools.jackson.dataformat</groupId>
+        <artifactId>jackson-dataformat-yaml</artifactId>
+        <version>${opensearch-yaml.version}</version>
       </dependency>
     </dependencies>
   </dependencyManagement>

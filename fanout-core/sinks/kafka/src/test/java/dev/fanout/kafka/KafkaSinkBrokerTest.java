@@ -52,7 +52,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
-import org.springframework.boot.autoconfigure.kafka.KafkaAutoConfiguration;
+import org.springframework.boot.kafka.autoconfigure.KafkaAutoConfiguration;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
@@ -278,7 +278,7 @@ class KafkaSinkBrokerTest {
         Map<String, Object> properties = Map.of(
                 "spring.kafka.bootstrap-servers", broker.bootstrapServers(),
                 "spring.kafka.producer.key-serializer", "org.apache.kafka.common.serialization.LongSerializer",
-                "spring.kafka.producer.value-serializer", "org.springframework.kafka.support.serializer.JsonSerializer",
+                "spring.kafka.producer.value-serializer", "org.springframework.kafka.support.serializer.JacksonJsonSerializer",
                 "spring.kafka.producer.transaction-id-prefix", "shop-",
                 "spring.kafka.producer.properties.transactional.id", "shop");
         try (AnnotationConfigApplicationContext context = new AnnotationConfigApplicationContext()) {

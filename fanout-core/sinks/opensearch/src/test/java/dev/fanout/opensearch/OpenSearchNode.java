@@ -25,8 +25,9 @@ final class OpenSearchNode {
         runner.build(OpenSearchRunner.newConfigs()
                 .basePath(arguments[0])
                 .numOfNode(1)
-                .moduleTypes("org.opensearch.transport.Netty4Plugin,org.opensearch.index.reindex.ReindexPlugin,"
-                        + "org.opensearch.ingest.common.IngestCommonPlugin")
+                .moduleTypes("org.opensearch.transport.Netty4ModulePlugin,"
+                        + "org.opensearch.index.reindex.ReindexModulePlugin,"
+                        + "org.opensearch.ingest.common.IngestCommonModulePlugin")
                 .disableESLogger());
         runner.ensureYellow();
         System.out.println("node is ready");
