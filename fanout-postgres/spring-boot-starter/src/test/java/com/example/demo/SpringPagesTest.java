@@ -162,12 +162,7 @@ class SpringPagesTest {
                 .toList();
     }
 
-    /** The Boot 3.5 and Boot 4 modules run this test from different directories. */
     private static List<String> page(String path) throws IOException {
-        Path root = Path.of("").toAbsolutePath();
-        while (!Files.exists(root.resolve("docs/guide/getting-started.md"))) {
-            root = root.getParent();
-        }
-        return Files.readAllLines(root.resolve(path));
+        return Files.readAllLines(Path.of("../..", path));
     }
 }

@@ -35,7 +35,7 @@ import org.springframework.transaction.annotation.Transactional;
 import org.springframework.transaction.event.TransactionalEventListener;
 import org.springframework.transaction.support.TransactionTemplate;
 
-/** Runs an application that has followed both recipes to their end: with Modulith 1.4 on Boot 3.5, and with 2.1 on Boot 4. */
+/** Runs an application that has followed both recipes to their end. */
 @FanoutTest
 @Tag("long")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
@@ -164,7 +164,6 @@ class ModulithRecipesTest {
                 .contains("method skipped(Mailed) is not called", "Add @Transactional to that handler");
     }
 
-    /** The Kafka sink's tests compile the recipe's own source, but have no Spring Boot 4. */
     @Test
     void the_class_under_test_is_that_of_the_recipe() throws IOException {
         String source =
@@ -174,10 +173,6 @@ class ModulithRecipesTest {
     }
 
     private static String read(String path) throws IOException {
-        Path root = Path.of("").toAbsolutePath();
-        while (!Files.exists(root.resolve("docs/recipes"))) {
-            root = root.getParent();
-        }
-        return Files.readString(root.resolve(path));
+        return Files.readString(Path.of("../..", path));
     }
 }

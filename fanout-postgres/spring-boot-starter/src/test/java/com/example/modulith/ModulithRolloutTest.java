@@ -22,6 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.builder.SpringApplicationBuilder;
+import org.springframework.boot.hibernate.autoconfigure.HibernateJpaAutoConfiguration;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.event.EventListener;
@@ -48,11 +49,7 @@ class ModulithRolloutTest {
     @FanoutEvent(type = "order.completed", entity = "order", id = "orderId")
     record OrderCompleted(String orderId) {}
 
-    @EnableAutoConfiguration(
-            excludeName = {
-                "org.springframework.boot.autoconfigure.orm.jpa.HibernateJpaAutoConfiguration",
-                "org.springframework.boot.hibernate.autoconfigure.HibernateJpaAutoConfiguration"
-            })
+    @EnableAutoConfiguration(exclude = HibernateJpaAutoConfiguration.class)
     static class Application implements EventSerializer {
         @Override
         public Object serialize(Object event) {

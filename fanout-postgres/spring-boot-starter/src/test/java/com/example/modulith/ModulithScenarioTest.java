@@ -38,7 +38,7 @@ import org.springframework.test.context.DynamicPropertySource;
 import org.springframework.transaction.annotation.Propagation;
 import org.springframework.transaction.annotation.Transactional;
 
-/** Runs the recipe's forms of a {@code Scenario} and of a listener that retries, with Modulith 1.4 and 2.1. */
+/** Runs the recipe's forms of a {@code Scenario} and of a listener that retries. */
 @FanoutTest
 @Tag("long")
 @ExtendWith(OutputCaptureExtension.class)

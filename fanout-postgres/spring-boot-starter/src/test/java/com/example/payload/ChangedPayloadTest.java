@@ -17,7 +17,6 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.springframework.boot.SpringBootVersion;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.context.ApplicationContext;
@@ -106,7 +105,7 @@ class ChangedPayloadTest {
     }
 
     @Test
-    void without_an_upcaster_an_added_int_is_zero_on_boot_3_and_parks_on_boot_4(TestDatabase database) {
+    void without_an_upcaster_an_added_int_parks_the_event(TestDatabase database) {
         database.execute("drop schema if exists fanout cascade");
         new ApplicationContextRunner()
                 .withBean(DataSource.class, database::dataSource, definition -> definition.setDestroyMethodName(""))
@@ -120,12 +119,8 @@ class ChangedPayloadTest {
                     Drained.await(fanout, Duration.ofSeconds(60));
 
                     assertThat(handlers.withObjects).containsExactly(new WithObjects("1", null, null));
-                    if (SpringBootVersion.getVersion().startsWith("3.")) {
-                        assertThat(handlers.withInt).containsExactly(new Placed("1", "ada", null, 25, 0));
-                    } else {
-                        assertThat(handlers.withInt).isEmpty();
-                        assertThat(fanout.children().parked("int")).hasSize(1);
-                    }
+                    assertThat(handlers.withInt).isEmpty();
+                    assertThat(fanout.children().parked("int")).hasSize(1);
                 });
     }
 }

@@ -277,16 +277,11 @@ class RecipesTest {
                 .toList();
     }
 
-    /** The Boot 3.5 and Boot 4 modules run this test from different directories. */
     private static List<String> blocks(String language, String... pages) throws IOException {
-        Path root = Path.of("").toAbsolutePath();
-        while (!Files.exists(root.resolve("docs/recipes"))) {
-            root = root.getParent();
-        }
         Pattern block = Pattern.compile("```" + language + "\n(.*?)```", Pattern.DOTALL);
         Stream.Builder<String> found = Stream.builder();
         for (String page : pages) {
-            block.matcher(Files.readString(root.resolve("docs").resolve(page)))
+            block.matcher(Files.readString(Path.of("../../docs", page)))
                     .results()
                     .forEach(match -> found.add(match.group(1)));
         }

@@ -75,12 +75,7 @@ class AnnotationTablesTest {
                         cells -> cells[2].equals(REQUIRED) || cells[2].matches("`[^`]*`") ? cells[2] : IN_WORDS));
     }
 
-    /** The Boot 3.5 and Boot 4 modules run this test from different directories. */
     private static List<String> page() throws IOException {
-        Path root = Path.of("").toAbsolutePath();
-        while (!Files.exists(root.resolve(PAGE))) {
-            root = root.getParent();
-        }
-        return Files.readAllLines(root.resolve(PAGE));
+        return Files.readAllLines(Path.of("../..").resolve(PAGE));
     }
 }

@@ -35,15 +35,12 @@ import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.context.annotation.Bean;
 import org.springframework.core.env.Environment;
 import org.springframework.core.io.support.SpringFactoriesLoader;
-import org.springframework.util.ClassUtils;
 
 /** Starts an application with {@code fanout.migration=flyway}, whose own role may create nothing. */
 @FanoutTest
 @Tag("long")
 @Tag("core")
 class FlywayMigrationTest {
-
-    private static final String BOOT_3_FLYWAY = "org.springframework.boot.autoconfigure.flyway.FlywayAutoConfiguration";
 
     private final TestDatabase database;
 
@@ -205,11 +202,9 @@ class FlywayMigrationTest {
         return new URLClassLoader(new URL[] {folder.toUri().toURL()}, Flyway.class.getClassLoader());
     }
 
-    /** Boot 4's Flyway module is not on this class path, so the application defines Flyway there. HostsTest uses that module. */
+    /** Boot's Flyway module is not on this class path, so the application defines Flyway. HostsTest uses that module. */
     private ApplicationContextRunner withFlyway() {
-        return ClassUtils.isPresent(BOOT_3_FLYWAY, null)
-                ? runner().withConfiguration(AutoConfigurations.of(ClassUtils.resolveClassName(BOOT_3_FLYWAY, null)))
-                : runner().withUserConfiguration(OwnFlyway.class);
+        return runner().withUserConfiguration(OwnFlyway.class);
     }
 
     private ApplicationContextRunner runner() {

@@ -37,12 +37,12 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
+import org.springframework.boot.micrometer.observation.autoconfigure.ObservationAutoConfiguration;
+import org.springframework.boot.micrometer.tracing.autoconfigure.MicrometerTracingAutoConfiguration;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.context.ApplicationContext;
-import org.springframework.util.ClassUtils;
 
 /** Appends an event in each of 40 requests, and prints how many calls ran in their own trace, a foreign one or none. */
 public final class JavaAgentApplication {
@@ -86,16 +86,8 @@ public final class JavaAgentApplication {
                 ? SdkTracerProvider.builder().build().get("test")
                 : GlobalOpenTelemetry.getTracer("test");
         var w3c = ContextPropagators.create(W3CTraceContextPropagator.getInstance());
-        Class<?>[] boot = Stream.of(
-                        "actuate.autoconfigure.observation.ObservationAutoConfiguration",
-                        "actuate.autoconfigure.tracing.MicrometerTracingAutoConfiguration",
-                        "micrometer.observation.autoconfigure.ObservationAutoConfiguration",
-                        "micrometer.tracing.autoconfigure.MicrometerTracingAutoConfiguration")
-                .map(name -> "org.springframework.boot." + name)
-                .filter(name -> ClassUtils.isPresent(name, null))
-                .map(name -> ClassUtils.resolveClassName(name, null))
-                .toArray(Class<?>[]::new);
-        return runner.withConfiguration(AutoConfigurations.of(boot))
+        return runner.withConfiguration(AutoConfigurations.of(
+                        ObservationAutoConfiguration.class, MicrometerTracingAutoConfiguration.class))
                 .withBean(Tracer.class, () -> new OtelTracer(otel, new OtelCurrentTraceContext(), event -> {}))
                 .withBean(Propagator.class, () -> new OtelPropagator(w3c, otel));
     }

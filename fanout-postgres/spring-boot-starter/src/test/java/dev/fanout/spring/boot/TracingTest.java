@@ -46,7 +46,6 @@ import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -54,12 +53,13 @@ import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 import org.slf4j.MDC;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
+import org.springframework.boot.micrometer.observation.autoconfigure.ObservationAutoConfiguration;
+import org.springframework.boot.micrometer.tracing.autoconfigure.MicrometerTracingAutoConfiguration;
 import org.springframework.boot.test.context.FilteredClassLoader;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.jdbc.core.JdbcTemplate;
-import org.springframework.util.ClassUtils;
 
 /** Traces through Boot's own observation handlers and the OpenTelemetry SDK. */
 @FanoutTest
@@ -313,17 +313,8 @@ class TracingTest {
                 .build()
                 .get("test");
         var w3c = ContextPropagators.create(W3CTraceContextPropagator.getInstance());
-        Class<?>[] boot = Stream.of(
-                        "actuate.autoconfigure.observation.ObservationAutoConfiguration",
-                        "actuate.autoconfigure.tracing.MicrometerTracingAutoConfiguration",
-                        "micrometer.observation.autoconfigure.ObservationAutoConfiguration",
-                        "micrometer.tracing.autoconfigure.MicrometerTracingAutoConfiguration")
-                .map(name -> "org.springframework.boot." + name)
-                .filter(name -> ClassUtils.isPresent(name, null))
-                .map(name -> ClassUtils.resolveClassName(name, null))
-                .toArray(Class<?>[]::new);
-        assertThat(boot).hasSize(2);
-        return runner.withConfiguration(AutoConfigurations.of(boot))
+        return runner.withConfiguration(AutoConfigurations.of(
+                        ObservationAutoConfiguration.class, MicrometerTracingAutoConfiguration.class))
                 .withBean(Tracer.class, () -> new OtelTracer(otel, new OtelCurrentTraceContext(), event -> {}))
                 .withBean(Propagator.class, () -> new OtelPropagator(w3c, otel));
     }

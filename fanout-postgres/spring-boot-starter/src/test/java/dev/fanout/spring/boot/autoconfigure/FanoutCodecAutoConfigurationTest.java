@@ -4,100 +4,116 @@ package dev.fanout.spring.boot.autoconfigure;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.fanout.Codec;
+import dev.fanout.spring.boot.BootJackson;
 import java.time.OffsetDateTime;
 import java.time.ZoneId;
 import java.time.ZonedDateTime;
 import java.util.List;
+import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.test.util.ReflectionTestUtils;
-import org.springframework.util.ClassUtils;
 
 class FanoutCodecAutoConfigurationTest {
-
-    private static final String BOOT3_JACKSON =
-            "org.springframework.boot.autoconfigure.jackson.JacksonAutoConfiguration";
-    private static final String BOOT4_JACKSON =
-            "org.springframework.boot.jackson.autoconfigure.JacksonAutoConfiguration";
 
     private final ApplicationContextRunner runner =
             new ApplicationContextRunner().withConfiguration(AutoConfigurations.of(FanoutCodecAutoConfiguration.class));
 
     record Placed(int orderId) {}
 
-    @Test
-    void the_codec_uses_the_mapper_that_boot_configures() {
-        String jackson = ClassUtils.isPresent(BOOT3_JACKSON, null) ? BOOT3_JACKSON : BOOT4_JACKSON;
-
-        runner.withConfiguration(AutoConfigurations.of(ClassUtils.resolveClassName(jackson, null)))
-                .withPropertyValues("spring.jackson.property-naming-strategy=SNAKE_CASE")
-                .run(context -> assertThat(context.getBean(Codec.class).encode(new Placed(7)))
-                        .isEqualTo("{\"order_id\":7}"));
-    }
-
     public static class RolesChanged {
         public List<String> roles = List.of("USER");
     }
 
-    @ParameterizedTest
-    @ValueSource(
-            strings = {
-                "default-property-inclusion=non_empty",
-                "default-property-inclusion=non_default",
-                "serialization.write-empty-json-arrays=false"
-            })
-    void the_codec_keeps_a_value_that_the_applications_mapper_omits(String property) {
-        boolean boot3 = ClassUtils.isPresent(BOOT3_JACKSON, null);
-        RolesChanged cleared = new RolesChanged();
-        cleared.roles = List.of();
-
-        runner.withConfiguration(
-                        AutoConfigurations.of(ClassUtils.resolveClassName(boot3 ? BOOT3_JACKSON : BOOT4_JACKSON, null)))
-                .withPropertyValues("spring.jackson." + property)
-                .run(context -> {
-                    assertThat(context.getBean(Codec.class).encode(cleared)).isEqualTo("{\"roles\":[]}");
-                    Object mapper = context.getBean(boot3 ? "jacksonObjectMapper" : "jacksonJsonMapper");
-                    String response = ReflectionTestUtils.invokeMethod(mapper, "writeValueAsString", cleared);
-                    assertThat(response).isEqualTo("{}");
-                });
-    }
-
     record Booked(OffsetDateTime offset, ZonedDateTime zoned) {}
 
+    @Nested
+    @ParameterizedClass
+    @EnumSource(BootJackson.class)
+    class WithBootsMapper {
+
+        private final BootJackson jackson;
+
+        WithBootsMapper(BootJackson jackson) {
+            this.jackson = jackson;
+        }
+
+        @Test
+        void the_codec_uses_the_mapper_that_boot_configures() {
+            runner.withConfiguration(jackson.configuration())
+                    .withPropertyValues(jackson.property("property-naming-strategy=SNAKE_CASE"))
+                    .run(context -> assertThat(context.getBean(Codec.class).encode(new Placed(7)))
+                            .isEqualTo("{\"order_id\":7}"));
+        }
+
+        @ParameterizedTest
+        @ValueSource(
+                strings = {
+                    "default-property-inclusion=non_empty",
+                    "default-property-inclusion=non_default",
+                    "serialization.write-empty-json-arrays=false"
+                })
+        void the_codec_keeps_a_value_that_the_applications_mapper_omits(String property) {
+            RolesChanged cleared = new RolesChanged();
+            cleared.roles = List.of();
+
+            runner.withConfiguration(jackson.configuration())
+                    .withPropertyValues(jackson.property(property))
+                    .run(context -> {
+                        assertThat(context.getBean(Codec.class).encode(cleared)).isEqualTo("{\"roles\":[]}");
+                        Object mapper = jackson.mapper(context);
+                        String response = ReflectionTestUtils.invokeMethod(mapper, "writeValueAsString", cleared);
+                        assertThat(response).isEqualTo("{}");
+                    });
+        }
+
+        @ParameterizedTest
+        @CsvSource({
+            "locale=en, 2025-07-01T00:30+02:00, 2025-06-30T22:30Z",
+            "date-format=yyyy-MM-dd, 2025-07-01T00:30+02:00, 2025-06-30T22:30Z",
+            "time-zone=UTC, 2025-06-30T22:30Z, 2025-06-30T22:30Z",
+            "time-zone=Asia/Tokyo, 2025-07-01T07:30+09:00, 2025-07-01T07:30+09:00",
+            "GROUP.adjust-dates-to-context-time-zone=true, 2025-06-30T22:30Z, 2025-06-30T22:30Z",
+            "GROUP.ADJUST_DATES_TO_CONTEXT_TIME_ZONE=true, 2025-06-30T22:30Z, 2025-06-30T22:30Z",
+            "GROUP.adjust-dates-to-context-time-zone=false, 2025-07-01T00:30+02:00, 2025-07-01T00:30+02:00"
+        })
+        void a_time_keeps_its_offset_unless_the_application_configures_otherwise(
+                String property, String fromCodec, String fromMapper) {
+            ZonedDateTime time = ZonedDateTime.of(2025, 7, 1, 0, 30, 0, 0, ZoneId.of("Europe/Berlin"));
+
+            runner.withConfiguration(jackson.configuration())
+                    .withPropertyValues(jackson.property(property.replace(
+                            "GROUP", jackson == BootJackson.JACKSON_2 ? "deserialization" : "datatype.datetime")))
+                    .run(context -> {
+                        Codec codec = context.getBean(Codec.class);
+                        String json = codec.encode(new Booked(time.toOffsetDateTime(), time));
+                        Booked received = codec.decode(json, Booked.class);
+                        Object mapper = jackson.mapper(context);
+                        Booked read = ReflectionTestUtils.invokeMethod(mapper, "readValue", json, Booked.class);
+
+                        assertThat(received.offset()).hasToString(fromCodec);
+                        assertThat(received.zoned().toOffsetDateTime()).hasToString(fromCodec);
+                        assertThat(read.offset()).hasToString(fromMapper);
+                    });
+        }
+    }
+
     @ParameterizedTest
-    @CsvSource({
-        "locale=en, 2025-07-01T00:30+02:00, 2025-06-30T22:30Z",
-        "date-format=yyyy-MM-dd, 2025-07-01T00:30+02:00, 2025-06-30T22:30Z",
-        "time-zone=UTC, 2025-06-30T22:30Z, 2025-06-30T22:30Z",
-        "time-zone=Asia/Tokyo, 2025-07-01T07:30+09:00, 2025-07-01T07:30+09:00",
-        "GROUP.adjust-dates-to-context-time-zone=true, 2025-06-30T22:30Z, 2025-06-30T22:30Z",
-        "GROUP.ADJUST_DATES_TO_CONTEXT_TIME_ZONE=true, 2025-06-30T22:30Z, 2025-06-30T22:30Z",
-        "GROUP.adjust-dates-to-context-time-zone=false, 2025-07-01T00:30+02:00, 2025-07-01T00:30+02:00"
-    })
-    void a_time_keeps_its_offset_unless_the_application_configures_otherwise(
-            String property, String fromCodec, String fromMapper) {
-        boolean boot3 = ClassUtils.isPresent(BOOT3_JACKSON, null);
-        ZonedDateTime time = ZonedDateTime.of(2025, 7, 1, 0, 30, 0, 0, ZoneId.of("Europe/Berlin"));
-
-        runner.withConfiguration(
-                        AutoConfigurations.of(ClassUtils.resolveClassName(boot3 ? BOOT3_JACKSON : BOOT4_JACKSON, null)))
+    @CsvSource({"'', orderId", "jackson, orderId", "jackson2, order_id"})
+    void with_both_mappers_the_codec_uses_the_one_that_the_web_layer_prefers(String preferred, String member) {
+        runner.withConfiguration(BootJackson.JACKSON_2.configuration())
+                .withConfiguration(BootJackson.JACKSON_3.configuration())
                 .withPropertyValues(
-                        "spring.jackson." + property.replace("GROUP", boot3 ? "deserialization" : "datatype.datetime"))
-                .run(context -> {
-                    Codec codec = context.getBean(Codec.class);
-                    String json = codec.encode(new Booked(time.toOffsetDateTime(), time));
-                    Booked received = codec.decode(json, Booked.class);
-                    Object mapper = context.getBean(boot3 ? "jacksonObjectMapper" : "jacksonJsonMapper");
-                    Booked read = ReflectionTestUtils.invokeMethod(mapper, "readValue", json, Booked.class);
-
-                    assertThat(received.offset()).hasToString(fromCodec);
-                    assertThat(received.zoned().toOffsetDateTime()).hasToString(fromCodec);
-                    assertThat(read.offset()).hasToString(fromMapper);
-                });
+                        "spring.http.converters.preferred-json-mapper=" + preferred,
+                        BootJackson.JACKSON_2.property("property-naming-strategy=SNAKE_CASE"))
+                .run(context -> assertThat(context.getBean(Codec.class).encode(new Placed(7)))
+                        .isEqualTo("{\"" + member + "\":7}"));
     }
 
     @Test

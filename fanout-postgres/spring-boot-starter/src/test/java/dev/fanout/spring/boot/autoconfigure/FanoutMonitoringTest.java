@@ -30,6 +30,12 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
+import org.springframework.boot.health.contributor.Health;
+import org.springframework.boot.health.contributor.HealthIndicator;
+import org.springframework.boot.micrometer.metrics.autoconfigure.CompositeMeterRegistryAutoConfiguration;
+import org.springframework.boot.micrometer.metrics.autoconfigure.MetricsAutoConfiguration;
+import org.springframework.boot.micrometer.metrics.autoconfigure.export.prometheus.PrometheusMetricsExportAutoConfiguration;
+import org.springframework.boot.micrometer.metrics.autoconfigure.export.simple.SimpleMetricsExportAutoConfiguration;
 import org.springframework.boot.test.context.FilteredClassLoader;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.boot.test.system.CapturedOutput;
@@ -38,18 +44,12 @@ import org.springframework.context.ApplicationContext;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.core.ResolvableType;
-import org.springframework.test.util.ReflectionTestUtils;
-import org.springframework.util.ClassUtils;
 
 @FanoutTest
 @Tag("long")
 class FanoutMonitoringTest {
 
     private static final Duration PATIENCE = Duration.ofSeconds(30);
-    private static final String BOOT3 = "org.springframework.boot.actuate.autoconfigure.";
-    private static final boolean IS_BOOT3 = ClassUtils.isPresent(BOOT3 + "metrics.MetricsAutoConfiguration", null);
-    private static final String METRICS =
-            IS_BOOT3 ? BOOT3 + "metrics." : "org.springframework.boot.micrometer.metrics.autoconfigure.";
 
     private ApplicationContextRunner runner;
 
@@ -81,11 +81,11 @@ class FanoutMonitoringTest {
     @Test
     @ExtendWith(OutputCaptureExtension.class)
     void boots_registry_gets_the_meters_without_a_cycle_or_warning_and_again_after_a_restart(CapturedOutput output) {
-        runner.withConfiguration(bootAutoConfigurations(
-                        METRICS + "MetricsAutoConfiguration",
-                        METRICS + "CompositeMeterRegistryAutoConfiguration",
-                        METRICS + "export.simple.SimpleMetricsExportAutoConfiguration",
-                        METRICS + "export.prometheus.PrometheusMetricsExportAutoConfiguration"))
+        runner.withConfiguration(AutoConfigurations.of(
+                        MetricsAutoConfiguration.class,
+                        CompositeMeterRegistryAutoConfiguration.class,
+                        SimpleMetricsExportAutoConfiguration.class,
+                        PrometheusMetricsExportAutoConfiguration.class))
                 .withUserConfiguration(BinderThatNeedsTheEngine.class)
                 .withPropertyValues("management.metrics.tags.application=shop", "fanout.metrics.refresh-interval=100ms")
                 .run(context -> {
@@ -279,12 +279,10 @@ class FanoutMonitoringTest {
                 fanout.append(tx, Append.to("order", "1").event(type, Map.of("card", "confidential"))));
     }
 
-    /** Calls the indicator by reflection, because Boot 3 and Boot 4 have different health types. */
     private static Map<String, Object> health(ApplicationContext context) {
-        Object health = ReflectionTestUtils.invokeMethod(context.getBean("fanoutHealthIndicator"), "health");
-        Object status = ReflectionTestUtils.invokeMethod(health, "getStatus");
-        Object details = ReflectionTestUtils.invokeMethod(health, "getDetails");
-        return Map.of("status", status.toString(), "details", details);
+        Health health =
+                context.getBean("fanoutHealthIndicator", HealthIndicator.class).health();
+        return Map.of("status", health.getStatus().toString(), "details", health.getDetails());
     }
 
     private static boolean isStuck(Map<String, Object> health) {
@@ -297,11 +295,5 @@ class FanoutMonitoringTest {
             value = value instanceof Map<?, ?> map ? map.get(key) : null;
         }
         return value;
-    }
-
-    private static AutoConfigurations bootAutoConfigurations(String... names) {
-        return AutoConfigurations.of(Stream.of(names)
-                .map(name -> ClassUtils.resolveClassName(name, null))
-                .toArray(Class<?>[]::new));
     }
 }

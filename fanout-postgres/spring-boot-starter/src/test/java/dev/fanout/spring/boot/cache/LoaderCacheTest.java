@@ -28,6 +28,7 @@ import java.util.Map;
 import java.util.function.Supplier;
 import javax.sql.DataSource;
 import org.hibernate.CacheMode;
+import org.hibernate.KeyType;
 import org.hibernate.Session;
 import org.hibernate.SessionFactory;
 import org.hibernate.jpa.HibernateHints;
@@ -186,9 +187,8 @@ class LoaderCacheTest {
         }
 
         @Transactional
-        @SuppressWarnings("deprecation") // Hibernate 6 lacks the replacement
         public String byNaturalId() {
-            return entities.unwrap(Session.class).bySimpleNaturalId(Film.class).load("a").title;
+            return entities.unwrap(Session.class).find(Film.class, "a", KeyType.NATURAL).title;
         }
 
         public Object initializerProperty() {

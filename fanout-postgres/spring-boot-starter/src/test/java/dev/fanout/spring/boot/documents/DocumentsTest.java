@@ -144,9 +144,7 @@ class DocumentsTest {
                         union all select c.name, c.parent_id from category c join up on c.id = up.parent_id)
                     select name from up where parent_id is null)) as document from product p
                 """);
-        // The module for Boot 4 runs this test from a subdirectory.
-        Path docs = Path.of(Files.isDirectory(Path.of("../../docs")) ? "../../docs" : "../../../docs");
-        String page = Files.readString(docs.resolve("reference/documents.md"));
+        String page = Files.readString(Path.of("../../docs/reference/documents.md"));
         Properties shown = new Properties();
         shown.load(new StringReader(
                 page.split("(?s)### Trees.*?```properties", 2)[1].split("```", 2)[0]));

@@ -92,7 +92,6 @@ public final class Shop implements AutoCloseable {
                 .run();
     }
 
-    /** Selects by simple name, because Boot 4 moved the auto-configurations. */
     private static String unneeded(boolean jpa) {
         String needed = "Fanout.*|Aop|DataSource|DataSourceTransactionManager|JdbcTemplate|Transaction"
                 + (jpa ? "|HibernateJpa" : "");

@@ -39,8 +39,8 @@ import org.springframework.boot.jdbc.init.DataSourceScriptDatabaseInitializer;
 import org.springframework.boot.sql.init.DatabaseInitializationSettings;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.context.ApplicationContext;
+import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
-import org.springframework.util.ClassUtils;
 
 @FanoutTest
 @Tag("long")
@@ -99,13 +99,12 @@ class FanoutLifecycleTest {
     @Test
     void a_paused_context_delivers_again_after_a_restart() {
         runner().run(context -> {
-            // Spring 7 pauses and restarts cached test contexts. Spring 6 only stops and starts.
-            Object source = context.getSourceApplicationContext();
-            boolean pauses = ClassUtils.hasMethod(source.getClass(), "pause");
-            source.getClass().getMethod(pauses ? "pause" : "stop").invoke(source);
+            // Spring pauses and restarts cached test contexts.
+            ConfigurableApplicationContext source = context.getSourceApplicationContext();
+            source.pause();
             assertThat(database.number("SELECT count(*) FROM fanout.node")).isZero();
 
-            source.getClass().getMethod(pauses ? "restart" : "start").invoke(source);
+            source.restart();
 
             appendAndDrain(context, "1");
             assertThat(delivered).containsExactly("1");

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.fasterxml.jackson.annotation.JsonAlias;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import dev.fanout.Codec;
+import dev.fanout.spring.boot.BootJackson;
 import dev.fanout.spring.boot.FanoutEvent;
 import dev.fanout.spring.boot.FanoutHandler;
 import dev.fanout.spring.boot.autoconfigure.FanoutAutoConfiguration;
@@ -17,28 +18,33 @@ import dev.fanout.testkit.TestDatabase;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
-import org.springframework.util.ClassUtils;
 
 /** Uses Boot's mapper on classes as Lombok and Kotlin generate them. */
 @FanoutTest
 @ExtendWith(OutputCaptureExtension.class)
+@ParameterizedClass
+@EnumSource(BootJackson.class)
 class GeneratedEventClassesTest {
 
-    private static final String BOOT3_JACKSON =
-            "org.springframework.boot.autoconfigure.jackson.JacksonAutoConfiguration";
-    private static final String BOOT4_JACKSON =
-            "org.springframework.boot.jackson.autoconfigure.JacksonAutoConfiguration";
-    private static final boolean BOOT3 = ClassUtils.isPresent(BOOT3_JACKSON, null);
     private static final String PAID = "{\"id\":\"1\",\"paid\":true}";
 
-    private final ApplicationContextRunner runner = new ApplicationContextRunner()
-            .withConfiguration(AutoConfigurations.of(
-                    FanoutCodecAutoConfiguration.class,
-                    ClassUtils.resolveClassName(BOOT3 ? BOOT3_JACKSON : BOOT4_JACKSON, null)));
+    private final BootJackson jackson;
+    private final boolean isJackson2;
+    private final ApplicationContextRunner runner;
+
+    GeneratedEventClassesTest(BootJackson jackson) {
+        this.jackson = jackson;
+        this.isJackson2 = jackson == BootJackson.JACKSON_2;
+        this.runner = new ApplicationContextRunner()
+                .withConfiguration(AutoConfigurations.of(FanoutCodecAutoConfiguration.class))
+                .withConfiguration(jackson.configuration());
+    }
 
     /** Lombok's {@code @Value}. */
     @FanoutEvent(type = "order.placed")
@@ -206,7 +212,7 @@ class GeneratedEventClassesTest {
         subscribed.seteMail("a");
         runner.run(context -> {
             Codec codec = context.getBean(Codec.class);
-            if (BOOT3) {
+            if (isJackson2) {
                 assertThat(codec.encode(subscribed)).contains("eMail");
             } else {
                 assertThatThrownBy(() -> codec.encode(subscribed)).hasMessageContaining("[eMail]");
@@ -223,7 +229,7 @@ class GeneratedEventClassesTest {
                 .withBean(DataSource.class, database::dataSource)
                 .withBean(Mail.class)
                 .run(context -> {
-                    if (BOOT3) {
+                    if (isJackson2) {
                         assertThat(context.getBean(Codec.class).decode(PAID, Placed.class))
                                 .returns(true, Placed::isPaid);
                     } else {
@@ -237,7 +243,7 @@ class GeneratedEventClassesTest {
     @Test
     void anEventThatDecodesIsAccepted() {
         runner.run(context -> assertRoundTrip(context.getBean(Codec.class), new Annotated(true, true)));
-        runner.withPropertyValues("spring.jackson.deserialization.fail-on-null-for-primitives=false")
+        runner.withPropertyValues(jackson.property("deserialization.fail-on-null-for-primitives=false"))
                 .run(context -> assertRoundTrip(context.getBean(Codec.class), new Placed("1", true)));
     }
 
@@ -251,23 +257,23 @@ class GeneratedEventClassesTest {
             assertThat(codec.decode("{\"order\":{\"isPaid\":true}}", View.class))
                     .returns(true, view -> view.order().isPaid());
             assertThat(output.getAll().lines().filter(line -> line.contains("$View cannot be decoded")))
-                    .hasSize(BOOT3 ? 0 : 1);
+                    .hasSize(isJackson2 ? 0 : 1);
         });
     }
 
     @Test
-    void aNameThatBoot3StoredGetsOneWarningWhoseRemedyReadsIt(CapturedOutput output) {
+    void aNameThatJackson2StoredGetsOneWarningWhoseRemedyReadsIt(CapturedOutput output) {
         runner.run(context -> {
             Codec codec = context.getBean(Codec.class);
             codec.checkDecodable(Registered.class);
             codec.decode("{\"id\":\"1\",\"email\":\"a\"}", Registered.class);
 
-            if (!BOOT3) {
+            if (!isJackson2) {
                 assertThat(codec.decode("{\"count\":1,\"email\":\"a\"}", Remedied.class))
                         .returns("a", Remedied::getEMail);
             }
             assertThat(output.getAll().lines().filter(line -> line.contains("getEMail()")))
-                    .hasSize(BOOT3 ? 0 : 1)
+                    .hasSize(isJackson2 ? 0 : 1)
                     .allMatch(line -> line.contains("$Registered.") && line.contains("@JsonAlias(\"email\")"));
         });
     }

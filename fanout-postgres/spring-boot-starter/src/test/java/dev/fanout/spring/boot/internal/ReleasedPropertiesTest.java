@@ -25,7 +25,6 @@ import org.springframework.boot.context.properties.bind.DataObjectPropertyName;
 import org.springframework.boot.context.properties.bind.DefaultValue;
 import org.springframework.boot.context.properties.source.MapConfigurationPropertySource;
 import org.springframework.context.annotation.ClassPathScanningCandidateComponentProvider;
-import org.springframework.core.MethodParameter;
 import org.springframework.core.ResolvableType;
 import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.core.type.filter.AnnotationTypeFilter;
@@ -101,8 +100,7 @@ class ReleasedPropertiesTest {
             if (standard != null && standard.value().length > 0) {
                 actual.add(name + " defaults to " + String.join(",", standard.value()));
             }
-            // On Java 17, getParameterizedType loses the type arguments of a compact constructor from a newer compiler.
-            describe(name, ResolvableType.forMethodParameter(MethodParameter.forParameter(parameter)));
+            describe(name, ResolvableType.forType(parameter.getParameterizedType()));
         }
     }
 }

@@ -115,10 +115,9 @@ final class Application implements AutoCloseable {
         fanout.start();
     }
 
-    /** Selects by simple name, because Boot 4 moved the auto-configurations. */
     private static String unneeded(boolean jpa) {
         String needed = "Fanout.*|Aop|DataSource|DataSourceTransactionManager|JdbcTemplate|JdbcClient|Jooq|Transaction"
-                + (jpa ? "|HibernateJpa|JpaRepositories|DataJpaRepositories" : "");
+                + (jpa ? "|HibernateJpa|DataJpaRepositories" : "");
         return ImportCandidates.load(AutoConfiguration.class, null).getCandidates().stream()
                 .filter(name -> !name.matches(".*\\.(" + needed + ")AutoConfiguration"))
                 .collect(Collectors.joining(","));

@@ -9,14 +9,12 @@ import dev.fanout.spring.boot.transaction.WorkloadRunner.Shared;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
 import jakarta.transaction.Synchronization;
-import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.function.Consumer;
-import org.hibernate.engine.spi.ActionQueue;
 import org.hibernate.engine.spi.SessionImplementor;
+import org.hibernate.engine.spi.TransactionCompletionCallbacks.AfterCompletionCallback;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -28,7 +26,6 @@ import org.springframework.transaction.TransactionExecutionListener;
 import org.springframework.transaction.annotation.Propagation;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
-import org.springframework.util.ReflectionUtils;
 
 /** A delivery commits synchronously if, and only if, a callback of the application can act on its commit. */
 @FanoutTest
@@ -171,15 +168,12 @@ class DurableCallbacksTest {
         return app.events.getBean(ConfigurableTransactionManager.class);
     }
 
-    /** Hibernate 7 renamed the method and its parameter's type. */
     private static void registerAction(Workload app) {
-        Method register = Arrays.stream(ActionQueue.class.getMethods())
-                .filter(method -> method.getName().startsWith("register")
-                        && method.getParameterTypes()[0].getSimpleName().startsWith("After"))
-                .findFirst()
-                .orElseThrow();
-        ActionQueue actions = app.entities.unwrap(SessionImplementor.class).getActionQueue();
-        ReflectionUtils.invokeMethod(register, actions, stub(register.getParameterTypes()[0]));
+        AfterCompletionCallback callback = (_, _) -> {};
+        app.entities
+                .unwrap(SessionImplementor.class)
+                .getTransactionCompletionCallbacks()
+                .registerCallback(callback);
     }
 
     private static <T> T stub(Class<T> type) {

@@ -9,34 +9,26 @@ import java.sql.Connection;
 import java.sql.Statement;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.Objects;
 import java.util.Properties;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 
 /** Loads a dump that {@code .ci/write-upgrade-dump} wrote. */
 final class Dump {
 
-    private static final String DUMPS = "fanout-postgres/tests/src/test/resources/dev/fanout/postgres/tests/upgrade";
+    private static final Path DUMPS = Path.of("../tests/src/test/resources/dev/fanout/postgres/tests/upgrade");
     private static final Pattern TIMESTAMP = Pattern.compile("(20\\d\\d-\\d\\d-\\d\\d) (\\d\\d:\\d\\d:[\\d.]+)\\+00");
 
     private Dump() {}
 
     /** Moves all timestamps, so that the dump is an hour old on whatever date the test runs. */
     static void load(TestDatabase database, String name) throws Exception {
-        // The tests on Spring Boot 4 run in a subdirectory of this module.
-        Path dumps = Stream.iterate(Path.of("").toAbsolutePath(), Objects::nonNull, Path::getParent)
-                .map(directory -> directory.resolve(DUMPS))
-                .filter(Files::isDirectory)
-                .findFirst()
-                .orElseThrow();
         Properties properties = new Properties();
-        properties.load(new StringReader(Files.readString(dumps.resolve(name + ".properties"))));
+        properties.load(new StringReader(Files.readString(DUMPS.resolve(name + ".properties"))));
         long shift = Duration.between(Instant.parse(properties.getProperty("dumpedAt")), Instant.now())
                 .minusHours(1)
                 .toSeconds();
         String script = TIMESTAMP
-                .matcher(Files.readString(dumps.resolve(name + ".sql")))
+                .matcher(Files.readString(DUMPS.resolve(name + ".sql")))
                 .replaceAll(time -> Instant.parse(time.group(1) + "T" + time.group(2) + "Z")
                         .plusSeconds(shift)
                         .toString());

@@ -87,7 +87,6 @@ class ConsoleRoleTest {
         return "Basic " + Base64.getEncoder().encodeToString("user:secret".getBytes(UTF_8));
     }
 
-    /** Selects the auto-configurations by simple name, because Boot 4 moved them. */
     private static ConfigurableApplicationContext start(String needed, String... properties) {
         String unneeded = ImportCandidates.load(AutoConfiguration.class, null).getCandidates().stream()
                 .filter(name -> !name.matches(".*\\.(" + needed + ")AutoConfiguration"))

@@ -21,7 +21,6 @@ import dev.fanout.testkit.TestDatabase;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Stream;
@@ -35,7 +34,6 @@ import org.springframework.aot.hint.RuntimeHints;
 import org.springframework.aot.hint.annotation.ReflectiveRuntimeHintsRegistrar;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
-import org.springframework.core.env.SystemEnvironmentPropertySource;
 import org.springframework.scheduling.annotation.Async;
 import org.springframework.transaction.annotation.EnableTransactionManagement;
 import org.springframework.transaction.annotation.Isolation;
@@ -213,20 +211,6 @@ class FallbackDeclarationTest {
         application(bean)
                 .withPropertyValues(property)
                 .run(context -> assertThat(context).getFailure().hasStackTraceContaining(message));
-    }
-
-    @Test
-    void the_removed_retry_property_fails_the_start_also_as_an_environment_variable() {
-        var variables = new SystemEnvironmentPropertySource(
-                "systemEnvironment", Map.of("FANOUT_RETRYTRANSIENTFAILURES", "false"));
-        for (var runner : List.of(
-                application(Mails.class).withPropertyValues("fanout.retry-transient-failures=false"),
-                application(Mails.class)
-                        .withInitializer(context ->
-                                context.getEnvironment().getPropertySources().addFirst(variables)))) {
-            runner.run(context ->
-                    assertThat(context).getFailure().hasStackTraceContaining("set maxAttempts or noRetryOn"));
-        }
     }
 
     @Test

@@ -54,7 +54,6 @@ import org.springframework.context.support.GenericApplicationContext;
 @FanoutTest
 @Tag("long")
 @Tag("timing")
-@Tag("java17")
 @ExtendWith(OutputCaptureExtension.class)
 class HangingJobShutdownTest {
 

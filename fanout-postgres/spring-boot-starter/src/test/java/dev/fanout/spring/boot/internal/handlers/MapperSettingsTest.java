@@ -15,6 +15,7 @@ import dev.fanout.Append;
 import dev.fanout.Codec;
 import dev.fanout.StartRefusedException;
 import dev.fanout.Upcaster;
+import dev.fanout.spring.boot.BootJackson;
 import dev.fanout.spring.boot.FanoutProjection;
 import dev.fanout.spring.boot.OnEvent;
 import dev.fanout.spring.boot.autoconfigure.FanoutCodecAutoConfiguration;
@@ -24,6 +25,7 @@ import java.lang.invoke.MethodHandles;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -36,30 +38,35 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.core.NestedExceptionUtils;
-import org.springframework.util.ClassUtils;
 
 /** Upgrades an application whose mapper is configured for REST responses. */
 @FanoutTest
 @Tag("core")
+@ParameterizedClass
+@EnumSource(BootJackson.class)
 class MapperSettingsTest {
 
-    private static final String BOOT3_JACKSON =
-            "org.springframework.boot.autoconfigure.jackson.JacksonAutoConfiguration";
-    private static final String BOOT4_JACKSON =
-            "org.springframework.boot.jackson.autoconfigure.JacksonAutoConfiguration";
-    private static final boolean BOOT3 = ClassUtils.isPresent(BOOT3_JACKSON, null);
-    private static final String WRAP = "spring.jackson.serialization.wrap-root-value=true";
-    private static final String UNWRAP = "spring.jackson.deserialization.unwrap-root-value=true";
+    private static final String WRAP = "serialization.wrap-root-value=true";
+    private static final String UNWRAP = "deserialization.unwrap-root-value=true";
 
     @TempDir
     Path classes;
 
+    private final BootJackson jackson;
+    private final int version;
     private DataSource dataSource;
+
+    MapperSettingsTest(BootJackson jackson) {
+        this.jackson = jackson;
+        this.version = jackson == BootJackson.JACKSON_2 ? 2 : 3;
+    }
 
     record Placed(String item, List<String> notes) {}
 
@@ -139,15 +146,14 @@ class MapperSettingsTest {
     @ParameterizedTest
     @ValueSource(strings = {WRAP, UNWRAP, WRAP + " " + UNWRAP})
     void root_wrapping_refuses_the_start_and_the_bean_for_a_new_application_works(String properties) throws Exception {
-        runner().withPropertyValues(properties.split(" "))
+        runner().withPropertyValues(ofMapper(properties))
                 .run(context -> assertThat(context)
                         .getFailure()
                         .rootCause()
                         .isInstanceOf(StartRefusedException.class)
-                        .hasMessageContainingAll(
-                                "@Bean Codec", "Codec.basedOn(", BOOT3 ? "Codec.jackson2(" : "Codec.jackson3("));
+                        .hasMessageContainingAll("@Bean Codec", "Codec.basedOn(", "Codec.jackson" + version + "("));
 
-        runner(View.class, remedy(0)).withPropertyValues(properties.split(" ")).run(context -> {
+        runner(View.class, remedy(0)).withPropertyValues(ofMapper(properties)).run(context -> {
             var appended = append(context, Append.to("order", "1").event("order.placed", new Placed("", List.of())));
             engine(context).awaitApplied(appended, TIMEOUT);
 
@@ -162,7 +168,7 @@ class MapperSettingsTest {
         appendWrapped();
 
         assertReceivesOldAndNewEvents(runner(View.class, remedy(1))
-                .withPropertyValues(properties.split(" "))
+                .withPropertyValues(ofMapper(properties))
                 .withBean(
                         Upcaster.class,
                         () -> Upcaster.ofMap(
@@ -174,7 +180,7 @@ class MapperSettingsTest {
         appendWrapped();
 
         assertReceivesOldAndNewEvents(runner(View.class, remedy(0))
-                .withPropertyValues(WRAP)
+                .withPropertyValues(ofMapper(WRAP))
                 .withBean(
                         Upcaster.class,
                         () -> Upcaster.ofMap("order.placed", 1, order -> {
@@ -186,7 +192,7 @@ class MapperSettingsTest {
 
     private void appendWrapped() throws Exception {
         runner(earlierCodec())
-                .withPropertyValues(WRAP)
+                .withPropertyValues(ofMapper(WRAP))
                 .run(context ->
                         append(context, Append.to("order", "1").event("order.placed", new Placed("tea", List.of()))));
     }
@@ -207,14 +213,13 @@ class MapperSettingsTest {
 
     /** Returns a configuration with the codec that earlier releases made of the mapper. */
     private Class<?> earlierCodec() throws Exception {
-        return compile(
-                "@Bean Codec codec(ObjectMapper mapper) { return Codec.jackson%d(mapper); }".formatted(BOOT3 ? 2 : 3));
+        return compile("@Bean Codec codec(ObjectMapper mapper) { return Codec.jackson%d(mapper); }".formatted(version));
     }
 
     /** Returns a configuration with one of the beans that the refusal names. */
     private Class<?> remedy(int index) throws Exception {
         List<String> beans = new ArrayList<>();
-        runner().withPropertyValues(WRAP).run(context -> {
+        runner().withPropertyValues(ofMapper(WRAP)).run(context -> {
             String message = NestedExceptionUtils.getMostSpecificCause(context.getStartupFailure())
                     .getMessage();
             Pattern.compile("@Bean [^}]+}").matcher(message).results().forEach(bean -> beans.add(bean.group()));
@@ -223,7 +228,7 @@ class MapperSettingsTest {
     }
 
     private Class<?> compile(String bean) throws Exception {
-        String name = "Beans" + Integer.toHexString(bean.hashCode());
+        String name = "Jackson" + version + "Beans" + Integer.toHexString(bean.hashCode());
         Path source = Files.writeString(classes.resolve(name + ".java"), """
                 package %s;
                 import com.fasterxml.jackson.annotation.JsonInclude;
@@ -232,7 +237,7 @@ class MapperSettingsTest {
                 import %s.jackson.databind.*;
                 class %s { %s }
                 """.formatted(
-                        getClass().getPackageName(), BOOT3 ? "com.fasterxml" : "tools", name, bean));
+                        getClass().getPackageName(), version == 2 ? "com.fasterxml" : "tools", name, bean));
         String classPath = System.getProperty("java.class.path");
         assertThat(ToolProvider.getSystemJavaCompiler()
                         .run(null, null, null, "-proc:none", "-cp", classPath, source.toString()))
@@ -246,9 +251,12 @@ class MapperSettingsTest {
 
     private ApplicationContextRunner runner(Class<?>... beans) {
         return Applications.runner(dataSource, beans)
-                .withConfiguration(AutoConfigurations.of(
-                        FanoutCodecAutoConfiguration.class,
-                        ClassUtils.resolveClassName(BOOT3 ? BOOT3_JACKSON : BOOT4_JACKSON, null)))
-                .withPropertyValues("spring.jackson.default-property-inclusion=non_empty");
+                .withConfiguration(AutoConfigurations.of(FanoutCodecAutoConfiguration.class))
+                .withConfiguration(jackson.configuration())
+                .withPropertyValues(ofMapper("default-property-inclusion=non_empty"));
+    }
+
+    private String[] ofMapper(String properties) {
+        return Arrays.stream(properties.split(" ")).map(jackson::property).toArray(String[]::new);
     }
 }

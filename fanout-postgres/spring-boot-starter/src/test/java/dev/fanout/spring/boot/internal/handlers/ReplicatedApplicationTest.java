@@ -164,8 +164,8 @@ class ReplicatedApplicationTest {
                 .options("-Xmx192m", "-XX:+UseSerialGC")
                 .arguments(
                         "--spring.main.banner-mode=off",
-                        "--spring.autoconfigure.exclude=org.springframework.boot.autoconfigure.orm.jpa.HibernateJpaAutoConfiguration,"
-                                + "org.springframework.boot.autoconfigure.jooq.JooqAutoConfiguration",
+                        "--spring.autoconfigure.exclude=org.springframework.boot.hibernate.autoconfigure.HibernateJpaAutoConfiguration,"
+                                + "org.springframework.boot.jooq.autoconfigure.JooqAutoConfiguration",
                         "--spring.data.jpa.repositories.enabled=false",
                         "--spring.datasource.url=" + address.jdbcUrl(),
                         "--spring.datasource.username=" + database.user(),

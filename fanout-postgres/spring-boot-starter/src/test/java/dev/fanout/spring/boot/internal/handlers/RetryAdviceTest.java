@@ -17,20 +17,14 @@ import dev.fanout.spring.boot.autoconfigure.FanoutTransactionAutoConfiguration;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
 import io.github.resilience4j.retry.annotation.Retry;
-import java.lang.annotation.Annotation;
-import java.lang.invoke.MethodHandles;
 import java.sql.Connection;
 import java.util.concurrent.atomic.AtomicInteger;
 import javax.sql.DataSource;
-import net.bytebuddy.ByteBuddy;
-import net.bytebuddy.description.annotation.AnnotationDescription;
-import net.bytebuddy.dynamic.loading.ClassLoadingStrategy;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.springframework.beans.factory.annotation.Autowired;
-import org.springframework.boot.SpringBootVersion;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.boot.test.system.CapturedOutput;
@@ -134,10 +128,13 @@ class RetryAdviceTest {
     }
 
     static class Base {
-        @FanoutHandler("generated")
+        @FanoutHandler("inherited")
         @Transactional
         void on(Placed order) {}
     }
+
+    @org.springframework.resilience.annotation.Retryable
+    static class WithSpringAdvice extends Base {}
 
     @FanoutProjection(
             name = "catches",
@@ -181,22 +178,14 @@ class RetryAdviceTest {
     }
 
     @Test
-    void the_start_warns_once_of_each_transactional_method_with_retry_advice(CapturedOutput output) throws Exception {
-        // These sources also compile without Spring 7.
-        String retryable = SpringBootVersion.getVersion().startsWith("3.")
-                ? Retryable.class.getName()
-                : "org.springframework.resilience.annotation.Retryable";
-        Class<?> generated = new ByteBuddy()
-                .subclass(Base.class)
-                .name(Base.class.getName() + "WithAdvice")
-                .annotateType(AnnotationDescription.Builder.ofType(
-                                Class.forName(retryable).asSubclass(Annotation.class))
-                        .build())
-                .make()
-                .load(Base.class.getClassLoader(), ClassLoadingStrategy.UsingLookup.of(MethodHandles.lookup()))
-                .getLoaded();
-
-        application(Recovers.class, OnClass.class, Annotated.class, AtLeastOnce.class, Implements.class, generated)
+    void the_start_warns_once_of_each_transactional_method_with_retry_advice(CapturedOutput output) {
+        application(
+                        Recovers.class,
+                        OnClass.class,
+                        Annotated.class,
+                        AtLeastOnce.class,
+                        Implements.class,
+                        WithSpringAdvice.class)
                 .run(context -> assertThat(context).hasNotFailed());
 
         assertThat(output.getAll().lines().filter(line -> line.contains(" retries inside")))
@@ -206,7 +195,7 @@ class RetryAdviceTest {
                         "OnClass), method shared(Placed): @" + Retry.class.getName(),
                         "Annotated), method on(Placed): @" + Retry.class.getName(),
                         "Implements), method apply(Event, Connection): @" + Retryable.class.getName(),
-                        "BaseWithAdvice), method on(Placed): @" + retryable);
+                        "WithSpringAdvice), method on(Placed): @org.springframework.resilience.annotation.Retryable");
     }
 
     @Test
