@@ -78,7 +78,7 @@ public final class SpringAppender {
      * @throws AppendRefusedException if the append is invalid, or the thread has no active, writable transaction
      */
     public Appended append(Append append) {
-        return append(List.of(Objects.requireNonNull(append, "append"))).get(0);
+        return append(List.of(Objects.requireNonNull(append, "append"))).getFirst();
     }
 
     /**

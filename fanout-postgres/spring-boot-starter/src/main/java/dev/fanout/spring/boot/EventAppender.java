@@ -50,7 +50,7 @@ public interface EventAppender {
      * @return what was written
      */
     default Appended append(Append append) {
-        return append(List.of(append)).get(0);
+        return append(List.of(append)).getFirst();
     }
 
     /**

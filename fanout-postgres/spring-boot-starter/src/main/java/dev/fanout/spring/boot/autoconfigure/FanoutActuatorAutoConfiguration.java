@@ -1,12 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.spring.boot.autoconfigure;
 
-import org.springframework.boot.health.contributor.HealthIndicator;
-import org.springframework.boot.health.autoconfigure.contributor.ConditionalOnEnabledHealthIndicator;
 import dev.fanout.Fanout;
 import dev.fanout.spring.boot.internal.ConditionalOnSwitch;
-import dev.fanout.spring.boot.internal.monitoring.FanoutHealthIndicator;
 import dev.fanout.spring.boot.internal.monitoring.FanoutEndpoint;
+import dev.fanout.spring.boot.internal.monitoring.FanoutHealthIndicator;
 import dev.fanout.spring.boot.internal.monitoring.HealthProperties;
 import org.springframework.boot.actuate.autoconfigure.endpoint.condition.ConditionalOnAvailableEndpoint;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
@@ -14,6 +12,8 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnSingleCandidate;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
+import org.springframework.boot.health.autoconfigure.contributor.ConditionalOnEnabledHealthIndicator;
+import org.springframework.boot.health.contributor.HealthIndicator;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 

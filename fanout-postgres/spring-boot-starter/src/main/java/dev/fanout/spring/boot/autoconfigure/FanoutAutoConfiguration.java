@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.spring.boot.autoconfigure;
 
-import org.springframework.boot.jdbc.autoconfigure.DataSourceAutoConfiguration;
 import dev.fanout.Codec;
 import dev.fanout.DeliveryContext;
 import dev.fanout.Fanout;
@@ -38,6 +37,7 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnSingleCandidate;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
+import org.springframework.boot.jdbc.autoconfigure.DataSourceAutoConfiguration;
 import org.springframework.boot.sql.init.dependency.DatabaseInitializationDependencyConfigurer;
 import org.springframework.boot.sql.init.dependency.DependsOnDatabaseInitialization;
 import org.springframework.context.ConfigurableApplicationContext;
@@ -55,8 +55,7 @@ import org.springframework.util.ClassUtils;
  * Builds the engine on the application's {@code DataSource} after the application's migrations, and runs it with the application
  * context. An application's own {@link Fanout} bean replaces the engine and is started and stopped in the same way.
  */
-@AutoConfiguration(
-        after = DataSourceAutoConfiguration.class)
+@AutoConfiguration(after = DataSourceAutoConfiguration.class)
 @ConditionalOnSwitch(name = "fanout.enabled", matchIfMissing = true)
 @EnableConfigurationProperties(FanoutProperties.class)
 @Import(DatabaseInitializationDependencyConfigurer.class)

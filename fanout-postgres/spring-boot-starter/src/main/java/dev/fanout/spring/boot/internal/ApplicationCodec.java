@@ -16,9 +16,8 @@ public final class ApplicationCodec {
     private static final Logger LOG = LoggerFactory.getLogger(ApplicationCodec.class);
 
     // Class names, because either version may be absent.
-    private static final Jackson JACKSON2 = new Jackson(
-            "com.fasterxml.jackson.databind.ObjectMapper",
-            "spring.jackson2.deserialization");
+    private static final Jackson JACKSON2 =
+            new Jackson("com.fasterxml.jackson.databind.ObjectMapper", "spring.jackson2.deserialization");
     private static final Jackson JACKSON3 =
             new Jackson("tools.jackson.databind.ObjectMapper", "spring.jackson.datatype.datetime");
 

@@ -29,7 +29,9 @@ public final class DataSourceSelection {
                     + " database: keep the annotation on one of them");
         }
         try {
-            return marked.isEmpty() ? beans.getBean(DataSource.class) : beans.getBean(marked.get(0), DataSource.class);
+            return marked.isEmpty()
+                    ? beans.getBean(DataSource.class)
+                    : beans.getBean(marked.getFirst(), DataSource.class);
         } catch (NoUniqueBeanDefinitionException several) {
             throw new StartRefusedException(
                     "there are several DataSource beans " + several.getBeanNamesFound()

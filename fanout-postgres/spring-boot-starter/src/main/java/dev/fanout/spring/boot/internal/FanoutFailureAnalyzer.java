@@ -22,23 +22,29 @@ final class FanoutFailureAnalyzer implements FailureAnalyzer {
     @Override
     public @Nullable FailureAnalysis analyze(Throwable failure) {
         for (Throwable cause : CauseChain.of(failure)) {
-            if (cause instanceof StartRefusedException refused) {
-                return refusal(refused);
+            FailureAnalysis analysis = analyzeCause(cause);
+            if (analysis != null) {
+                return analysis;
             }
-            if (cause instanceof NoSuchBeanDefinitionException missing
-                    && missing.getBeanType() == EventAppender.class
-                    && missing.getNumberOfBeansFound() == 0) {
-                return new FailureAnalysis(
+        }
+        return null;
+    }
+
+    private static @Nullable FailureAnalysis analyzeCause(Throwable cause) {
+        return switch (cause) {
+            case StartRefusedException refused -> refusal(refused);
+            case NoSuchBeanDefinitionException missing
+            when missing.getBeanType() == EventAppender.class && missing.getNumberOfBeansFound() == 0 ->
+                new FailureAnalysis(
                         "A bean needs an EventAppender, but fanout is not configured: fanout.enabled is false, there is no"
                                 + " DataSource, or this is a test slice.",
                         "In a test, add fanout-spring-boot-starter-test and use @AutoConfigureRecordingAppender, which needs no"
                                 + " database, or @AutoConfigureFanout, which starts PostgreSQL. Elsewhere, enable fanout on a"
                                 + " PostgreSQL DataSource, or define an EventAppender bean.",
                         missing);
-            }
-            if (cause instanceof SQLException sql
-                    && String.valueOf(sql.getMessage()).contains(" is carried by no stream")) {
-                return new FailureAnalysis(
+            case SQLException sql
+            when String.valueOf(sql.getMessage()).contains(" is carried by no stream") ->
+                new FailureAnalysis(
                         "A call of emit failed: "
                                 + String.valueOf(sql.getMessage())
                                         .lines()
@@ -48,16 +54,14 @@ final class FanoutFailureAnalyzer implements FailureAnalyzer {
                                 + " emit, also set fanout.migration=flyway, which stores those streams before your migrations."
                                 + " Streams from annotations or a FanoutCustomizer are stored only after them.",
                         sql);
-            }
-            if (cause instanceof InvalidConfigurationPropertyValueException invalid
-                    && invalid.getName().startsWith("fanout.")) {
-                return new FailureAnalysis(
+            case InvalidConfigurationPropertyValueException invalid
+            when invalid.getName().startsWith("fanout.") ->
+                new FailureAnalysis(
                         "Invalid value '" + invalid.getValue() + "' for property " + invalid.getName() + ".",
                         "Correct " + invalid.getName() + ": " + invalid.getReason(),
                         invalid);
-            }
-        }
-        return null;
+            default -> null;
+        };
     }
 
     /** The last clause of a refusal is usually its remedy. A refusal with a cause ends with the cause's message instead. */

@@ -29,17 +29,15 @@ final class AppendExceptions {
 
     static DataAccessException translate(FanoutException failure) {
         String message = String.valueOf(failure.getMessage());
-        if (failure instanceof VersionConflictException) {
-            return new OptimisticLockingFailureException(message, failure);
-        }
-        if (failure instanceof StoreUnavailableException) {
-            return new DataAccessResourceFailureException(message, failure);
-        }
-        if (!(failure instanceof AppendRefusedException || failure instanceof CodecException)
-                && failure.getCause() instanceof SQLException cause) {
-            return translate(message, cause);
-        }
-        return new InvalidDataAccessApiUsageException(message, failure);
+        return switch (failure) {
+            case VersionConflictException _ -> new OptimisticLockingFailureException(message, failure);
+            case StoreUnavailableException _ -> new DataAccessResourceFailureException(message, failure);
+            case AppendRefusedException _, CodecException _ -> new InvalidDataAccessApiUsageException(message, failure);
+            default ->
+                failure.getCause() instanceof SQLException cause
+                        ? translate(message, cause)
+                        : new InvalidDataAccessApiUsageException(message, failure);
+        };
     }
 
     static DataAccessException translate(String message, SQLException failure) {

@@ -114,23 +114,22 @@ public final class EventMapping {
         if (value == null && attribute.equals("tenant")) {
             throw invalid(what + " is null. Give the event a tenant, or end the expression with ?: 'default'", null);
         }
-        if (value == null) {
-            throw invalid(
-                    what + " is null. A generated id is null until the entity is saved: create the event after"
-                            + " save, let the event read the id from the entity, or assign ids in the application",
-                    null);
-        }
-        if (value instanceof Enum<?> constant) {
-            return constant.name();
-        }
-        // The toString of any other type may differ between equal ids, which would split an entity's events.
-        if (value instanceof CharSequence || value instanceof Number || value instanceof UUID) {
-            return value.toString();
-        }
-        throw invalid(
-                what + " is a " + value.getClass().getName() + ", not a string, number, UUID or enum, or a value object"
-                        + " with one such field. Select one of its properties, or call toString() in the expression",
-                null);
+        return switch (value) {
+            case null ->
+                throw invalid(
+                        what + " is null. A generated id is null until the entity is saved: create the event after"
+                                + " save, let the event read the id from the entity, or assign ids in the application",
+                        null);
+            case Enum<?> constant -> constant.name();
+            // The toString of any other type may differ between equal ids, which would split an entity's events.
+            case CharSequence _, Number _, UUID _ -> value.toString();
+            default ->
+                throw invalid(
+                        what + " is a " + value.getClass().getName()
+                                + ", not a string, number, UUID or enum, or a value object"
+                                + " with one such field. Select one of its properties, or call toString() in the expression",
+                        null);
+        };
     }
 
     /** Returns the only field of a value object such as {@code OrderId(UUID)}, and any other value as it is. */
@@ -140,8 +139,8 @@ public final class EventMapping {
         }
         List<Field> fields = new ArrayList<>();
         ReflectionUtils.doWithFields(value.getClass(), fields::add, field -> !Modifier.isStatic(field.getModifiers()));
-        return fields.size() == 1 && fields.get(0).trySetAccessible()
-                ? ReflectionUtils.getField(fields.get(0), value)
+        return fields.size() == 1 && fields.getFirst().trySetAccessible()
+                ? ReflectionUtils.getField(fields.getFirst(), value)
                 : value;
     }
 

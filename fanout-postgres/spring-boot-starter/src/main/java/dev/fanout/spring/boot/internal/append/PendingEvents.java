@@ -54,12 +54,12 @@ final class PendingEvents {
     void warnIfOvertakenBy(List<EntityAppend> batch) {
         Map<Route, String> types = new HashMap<>();
         batch.forEach(direct -> direct.events()
-                .get(0)
+                .getFirst()
                 .routes()
                 .forEach(route -> types.put(route, direct.entity().type())));
         for (Node node = last; node != null; node = node.previous()) {
             EntityAppend waiting = node.event().append();
-            for (Route route : waiting.events().get(0).routes()) {
+            for (Route route : waiting.events().getFirst().routes()) {
                 String type = types.get(route);
                 if (type != null && WARNED.add(List.of(type, waiting.entity().type()))) {
                     LOG.warn(

@@ -56,7 +56,7 @@ final class EventRoutes {
                 .toList();
         if (implemented != null && !(handlers.isEmpty() && resets.isEmpty())) {
             throw bean.refused(
-                    handlers.isEmpty() ? resets.get(0) : handlers.get(0),
+                    handlers.isEmpty() ? resets.getFirst() : handlers.getFirst(),
                     "the bean implements " + implemented.getSimpleName()
                             + ", so fanout would not call its annotated methods; use either the interface or the annotations");
         }
@@ -67,11 +67,12 @@ final class EventRoutes {
         }
         if (resets.size() > 1) {
             throw bean.refused(
-                    resets.get(1), DeclaredBean.signature(resets.get(0)) + " also has @OnReset; keep one such method");
+                    resets.get(1),
+                    DeclaredBean.signature(resets.getFirst()) + " also has @OnReset; keep one such method");
         }
         return new EventRoutes(
                 routes(bean, type, role, handlers),
-                resets.isEmpty() ? null : InvocableMethod.onReset(bean, type, resets.get(0), role));
+                resets.isEmpty() ? null : InvocableMethod.onReset(bean, type, resets.getFirst(), role));
     }
 
     /** Routes exact event types. */

@@ -60,7 +60,7 @@ sealed class HandlerProjection
     }
 
     private FanoutHandlerMethod first() {
-        return methods.get(0);
+        return methods.getFirst();
     }
 
     /** Obtains and checks the beans. */

@@ -54,12 +54,12 @@ final class ListHandlerProjection extends HandlerProjection implements CallGroup
     }
 
     private boolean isForList(List<Event> events) {
-        FanoutHandlerMethod method = byType.get(events.get(0).type());
+        FanoutHandlerMethod method = byType.get(events.getFirst().type());
         return method != null && method.takesList();
     }
 
     private List<Outcome> handleAll(List<Event> events, @Nullable Connection tx) throws Exception {
-        Target first = target(events.get(0));
+        Target first = target(events.getFirst());
         first.method()
                 .handleAll(first.instance(), events, event -> target(event).method(), tx);
         if (tx instanceof Flushable buffered) {

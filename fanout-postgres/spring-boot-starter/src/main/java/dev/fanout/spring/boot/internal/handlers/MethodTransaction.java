@@ -73,7 +73,7 @@ record MethodTransaction(DeclaredBean bean, Method method, TransactionAttribute 
                             + " so every event would fail; "
                             + (own.isEmpty()
                                     ? "define a JdbcTransactionManager on fanout's DataSource, and name it in @Transactional"
-                                    : "write @Transactional(\"" + own.get(0) + "\")")
+                                    : "write @Transactional(\"" + own.getFirst() + "\")")
                             + ": see docs/recipes/publish-from-webflux.md");
         }
     }

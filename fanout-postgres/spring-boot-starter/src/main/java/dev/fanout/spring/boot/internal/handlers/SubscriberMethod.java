@@ -62,7 +62,7 @@ final class SubscriberMethod implements Subscriber {
                             + "'; correct the name, or add a method that discards what the bean has derived from the stream");
         }
         this.gapHandler =
-                InvocableMethod.onGap(bean, bean.type(), gapMethods.get(0)).invocableOn(bean, instance);
+                InvocableMethod.onGap(bean, bean.type(), gapMethods.getFirst()).invocableOn(bean, instance);
         this.payload = handler.payloadType();
         this.stream = bean.text("stream", annotation.stream());
         if (payload != null && annotation.types().length == 0) {

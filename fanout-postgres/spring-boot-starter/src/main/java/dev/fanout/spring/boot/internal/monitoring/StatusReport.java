@@ -37,7 +37,7 @@ final class StatusReport {
                         && problems.stream().noneMatch(problem -> problem.severity() == Status.Severity.ERROR));
         report.put(
                 "severity",
-                problems.isEmpty() ? "OK" : problems.get(0).severity().name());
+                problems.isEmpty() ? "OK" : problems.getFirst().severity().name());
         report.put("problems", problems.stream().map(StatusReport::problem).toList());
         report.put("listenDown", status.deaf());
         report.put("outbox", lag(status.lanes().stream().map(Status.Lane::lag).toList()));

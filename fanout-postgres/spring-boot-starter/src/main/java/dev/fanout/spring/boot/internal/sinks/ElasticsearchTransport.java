@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.spring.boot.internal.sinks;
 
-import org.jspecify.annotations.Nullable;
-import org.springframework.boot.elasticsearch.autoconfigure.ElasticsearchConnectionDetails;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.net.URI;
@@ -22,9 +20,11 @@ import org.apache.hc.core5.http.HttpHost;
 import org.apache.hc.core5.http.HttpRequestInterceptor;
 import org.apache.hc.core5.reactor.ssl.SSLBufferMode;
 import org.apache.hc.core5.util.Timeout;
+import org.jspecify.annotations.Nullable;
 import org.opensearch.client.json.jackson.JacksonJsonpMapper;
 import org.opensearch.client.transport.OpenSearchTransport;
 import org.opensearch.client.transport.httpclient5.ApacheHttpClient5TransportBuilder;
+import org.springframework.boot.elasticsearch.autoconfigure.ElasticsearchConnectionDetails;
 import org.springframework.boot.ssl.SslBundle;
 import org.springframework.boot.ssl.SslBundles;
 
@@ -149,7 +149,8 @@ final class ElasticsearchTransport {
             for (ElasticsearchConnectionDetails.Node node : details.getNodes()) {
                 String own = login(node.username(), node.password());
                 String scheme = node.protocol().name().toLowerCase(Locale.ROOT);
-                transport.add(new HttpHost(scheme, node.hostname(), node.port()), apiKey, own.equals(":") ? login : own);
+                transport.add(
+                        new HttpHost(scheme, node.hostname(), node.port()), apiKey, own.equals(":") ? login : own);
             }
             return transport.build(Objects.requireNonNullElse(details.getPathPrefix(), ""), details.getSslBundle());
         }

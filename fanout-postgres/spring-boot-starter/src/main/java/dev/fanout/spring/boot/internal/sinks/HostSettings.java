@@ -17,11 +17,11 @@ record HostSettings(ConfigurableListableBeanFactory beans, Binder binder) {
 
     /** Returns the prefix of the search server's properties. Those of Spring Data OpenSearch count if they are set, unless Boot's name a server. */
     String searchPrefix() {
-        boolean isOpenSearch = !binder.bind("spring.elasticsearch.uris", String[].class)
-                        .isBound()
-                && (binder.bind("opensearch.uris", String[].class).isBound()
-                        || !text("opensearch.username").isEmpty())
-                && has("org.opensearch.spring.boot.autoconfigure.OpenSearchProperties");
+        boolean isOpenSearch =
+                !binder.bind("spring.elasticsearch.uris", String[].class).isBound()
+                        && (binder.bind("opensearch.uris", String[].class).isBound()
+                                || !text("opensearch.username").isEmpty())
+                        && has("org.opensearch.spring.boot.autoconfigure.OpenSearchProperties");
         return isOpenSearch ? "opensearch." : "spring.elasticsearch.";
     }
 

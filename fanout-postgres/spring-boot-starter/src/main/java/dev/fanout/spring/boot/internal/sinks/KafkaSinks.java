@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.spring.boot.internal.sinks;
 
-import org.springframework.kafka.core.ProducerFactory;
-import org.springframework.boot.kafka.autoconfigure.KafkaConnectionDetails;
 import java.lang.reflect.Method;
 import java.util.HashMap;
 import java.util.List;
@@ -10,6 +8,8 @@ import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.bind.Bindable;
+import org.springframework.boot.kafka.autoconfigure.KafkaConnectionDetails;
+import org.springframework.kafka.core.ProducerFactory;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
@@ -62,8 +62,8 @@ final class KafkaSinks {
     }
 
     private static IllegalArgumentException needsBootSupport(String setting) {
-        return new IllegalArgumentException(setting + " needs Boot's Kafka support;"
-                + " add the dependency spring-boot-starter-kafka");
+        return new IllegalArgumentException(
+                setting + " needs Boot's Kafka support;" + " add the dependency spring-boot-starter-kafka");
     }
 
     private static Object call(Method method, @Nullable Object target, Object... arguments) {

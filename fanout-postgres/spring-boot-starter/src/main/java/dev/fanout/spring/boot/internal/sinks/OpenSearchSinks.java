@@ -1,10 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.spring.boot.internal.sinks;
 
-import org.springframework.util.ReflectionUtils;
-import org.springframework.util.ClassUtils;
-import java.util.Objects;
-import java.lang.reflect.Method;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.fanout.EntityRef;
@@ -13,6 +9,7 @@ import dev.fanout.StartRefusedException;
 import dev.fanout.opensearch.OpenSearchSink;
 import dev.fanout.spring.boot.internal.SinkProperties;
 import java.io.IOException;
+import java.lang.reflect.Method;
 import java.nio.ByteBuffer;
 import java.nio.CharBuffer;
 import java.nio.charset.CharacterCodingException;
@@ -20,12 +17,15 @@ import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.opensearch.client.opensearch.OpenSearchClient;
 import org.opensearch.client.transport.OpenSearchTransport;
 import org.slf4j.LoggerFactory;
 import org.springframework.core.io.Resource;
+import org.springframework.util.ClassUtils;
+import org.springframework.util.ReflectionUtils;
 
 /** Creates a search sink. Loaded only if its module is on the class path. */
 final class OpenSearchSinks {
@@ -81,7 +81,8 @@ final class OpenSearchSinks {
     private static void warnOfRepository(ConfiguredSink sink, String index, HostSettings host) {
         try {
             Object context = host.has(MAPPING_CONTEXT)
-                    ? host.bean(ClassUtils.resolveClassName(MAPPING_CONTEXT, host.beans().getBeanClassLoader()))
+                    ? host.bean(ClassUtils.resolveClassName(
+                            MAPPING_CONTEXT, host.beans().getBeanClassLoader()))
                     : null;
             for (Object entity :
                     context == null ? List.of() : (Collection<?>) get(context, "getPersistentEntities", List.of())) {

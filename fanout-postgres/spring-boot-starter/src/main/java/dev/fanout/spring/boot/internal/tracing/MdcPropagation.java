@@ -40,7 +40,7 @@ public record MdcPropagation(List<String> keys) implements FanoutInterceptor {
                     .map(event -> event.headers().get(PREFIX + key))
                     .distinct()
                     .toList();
-            set(key, values.size() == 1 ? values.get(0) : null);
+            set(key, values.size() == 1 ? values.getFirst() : null);
         }
         return () -> previous.forEach(MdcPropagation::set);
     }

@@ -21,7 +21,7 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  */
 public final class JoiningAttributeSource implements TransactionAttributeSource {
 
-    private static final ThreadLocal<Method> HANDLER = new ThreadLocal<>();
+    private static final ScopedValue<Method> HANDLER = ScopedValue.newInstance();
 
     private final TransactionAttributeSource declared;
     private volatile boolean recordsFailures;
@@ -58,23 +58,18 @@ public final class JoiningAttributeSource implements TransactionAttributeSource 
      * @throws Exception if the call throws
      */
     public static <V> V join(Method handler, Callable<V> call) throws Exception {
-        HANDLER.set(handler);
-        try {
-            return call.call();
-        } finally {
-            HANDLER.remove();
-        }
+        return ScopedValue.where(HANDLER, handler).call(call::call);
     }
 
     @Override
     public @Nullable TransactionAttribute getTransactionAttribute(Method method, @Nullable Class<?> type) {
         TransactionAttribute attribute = declared.getTransactionAttribute(method, type);
         attribute = recordsFailures ? RollbackCause.observe(attribute) : attribute;
+        if (attribute == null || !HANDLER.isBound() || Advice.isRunning()) {
+            return attribute;
+        }
         Method handler = HANDLER.get();
-        if (attribute == null
-                || handler == null
-                || Advice.isRunning()
-                || (type != null && !handler.getDeclaringClass().isAssignableFrom(type))
+        if ((type != null && !handler.getDeclaringClass().isAssignableFrom(type))
                 || !AopUtils.getMostSpecificMethod(method, type)
                         .equals(AopUtils.getMostSpecificMethod(handler, type))) {
             return attribute;

@@ -28,7 +28,7 @@ public final class SpringDeliveryInterceptor implements DeliveryInterceptor {
 
     static final String TRANSACTION_NAME = "fanout.delivery";
 
-    private static final ThreadLocal<Runnable> FLUSH = new ThreadLocal<>();
+    private static final ScopedValue<Runnable> FLUSH = ScopedValue.newInstance();
 
     private final ListableBeanFactory beans;
     private final DataSource dataSource;
@@ -69,21 +69,23 @@ public final class SpringDeliveryInterceptor implements DeliveryInterceptor {
             try {
                 requireAdopted(managed, connection, status);
                 binding.afterBegin();
-                FLUSH.set(() -> {
+                Runnable flush = () -> {
                     refuseRollbackOnly(status);
                     binding.flush();
-                });
-                work.run(() -> {
+                };
+                Runnable afterEvent = () -> {
                     refuseRollbackOnly(status);
                     binding.afterEvent();
+                };
+                ScopedValue.where(FLUSH, flush).call(() -> {
+                    work.run(afterEvent);
+                    return null;
                 });
                 refuseRollbackOnly(status);
                 TransactionSynchronizationManager.registerSynchronization(new RollbackOnlyGuard(status));
             } catch (Throwable e) {
                 manager.rollback(status);
                 throw e;
-            } finally {
-                FLUSH.remove();
             }
             manager.commit(status);
         } finally {
@@ -101,12 +103,11 @@ public final class SpringDeliveryInterceptor implements DeliveryInterceptor {
      * the event's headers, which ends before the flush between events.
      */
     public static Outcome flushAfter(Event event, Outcome outcome) {
-        Runnable flush = FLUSH.get();
-        if (flush != null
+        if (FLUSH.isBound()
                 && outcome != null
                 && outcome.acknowledged()
                 && !event.headers().isEmpty()) {
-            flush.run();
+            FLUSH.get().run();
         }
         return outcome;
     }

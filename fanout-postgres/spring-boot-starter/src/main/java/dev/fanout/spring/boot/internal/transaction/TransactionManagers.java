@@ -11,6 +11,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.SequencedMap;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.framework.AopProxyUtils;
@@ -126,7 +127,7 @@ public final class TransactionManagers {
         }
         Map<String, PlatformTransactionManager> all =
                 BeanFactoryUtils.beansOfTypeIncludingAncestors(beans, PlatformTransactionManager.class);
-        Map<String, PlatformTransactionManager> matching = new LinkedHashMap<>(all);
+        SequencedMap<String, PlatformTransactionManager> matching = new LinkedHashMap<>(all);
         matching.values().removeIf(manager -> !managesDataSource(target(manager)));
         if (matching.isEmpty()) {
             if (preferred != null && routesToDataSource(preferred)) {
@@ -143,7 +144,7 @@ public final class TransactionManagers {
             throw refusal("several transaction managers manage fanout's DataSource: " + matching.keySet()
                     + ". Mark one as @Primary");
         }
-        return target(matching.values().iterator().next());
+        return target(matching.firstEntry().getValue());
     }
 
     /**
