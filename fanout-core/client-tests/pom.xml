@@ -104,13 +104,13 @@
     <dependency>
       <groupId>co.elastic.clients</groupId>
       <artifactId>elasticsearch-java</artifactId>
-      <version>9.5.7</version>
+      <version>9.6.0</version>
       <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>org.elasticsearch.client</groupId>
       <artifactId>elasticsearch-rest-client</artifactId>
-      <version>9.5.7</version>
+      <version>9.6.0</version>
       <scope>test</scope>
     </dependency>
     <dependency>

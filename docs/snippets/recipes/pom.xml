@@ -15,25 +15,18 @@
   <name>fanout-docs-recipes</name>
   <description>Not published: the recipes that need large downloads. Only the profile long builds it.</description>
 
+  <properties>
+    <!-- Must match Neo4j's other Lucene modules. -->
+    <lucene.version>10.5.1</lucene.version>
+  </properties>
+
   <dependencyManagement>
     <dependencies>
       <!-- The dependencies below ask for several versions of these. -->
       <dependency>
-        <groupId>io.netty</groupId>
-        <artifactId>netty-bom</artifactId>
-        <version>4.1.137.Final</version>
-        <type>pom</type>
-        <scope>import</scope>
-      </dependency>
-      <dependency>
-        <groupId>net.java.dev.jna</groupId>
-        <artifactId>jna</artifactId>
-        <version>5.15.0</version>
-      </dependency>
-      <dependency>
-        <groupId>io.projectreactor</groupId>
-        <artifactId>reactor-core</artifactId>
-        <version>3.7.12</version>
+        <groupId>commons-logging</groupId>
+        <artifactId>commons-logging</artifactId>
+        <version>1.3.6</version>
       </dependency>
       <dependency>
         <groupId>jakarta.activation</groupId>
@@ -41,20 +34,36 @@
         <version>1.2.2</version>
       </dependency>
       <dependency>
+        <groupId>jakarta.xml.bind</groupId>
+        <artifactId>jakarta.xml.bind-api</artifactId>
+        <version>2.3.3</version>
+      </dependency>
+      <dependency>
+        <groupId>net.java.dev.jna</groupId>
+        <artifactId>jna</artifactId>
+        <version>5.19.1</version>
+      </dependency>
+      <dependency>
+        <groupId>org.neo4j.bolt</groupId>
+        <artifactId>neo4j-bolt-connection-bom</artifactId>
+        <version>12.3.0</version>
+        <type>pom</type>
+        <scope>import</scope>
+      </dependency>
+      <dependency>
+        <groupId>org.neo4j.driver</groupId>
+        <artifactId>neo4j-java-driver</artifactId>
+        <version>6.5.0</version>
+      </dependency>
+      <dependency>
         <groupId>org.scala-lang</groupId>
         <artifactId>scala-library</artifactId>
-        <version>2.13.11</version>
+        <version>2.13.17</version>
       </dependency>
       <dependency>
-        <groupId>org.apache.commons</groupId>
-        <artifactId>commons-text</artifactId>
-        <version>1.15.0</version>
-      </dependency>
-      <!-- Must match Neo4j's other Lucene modules. -->
-      <dependency>
-        <groupId>org.apache.lucene</groupId>
-        <artifactId>lucene-core</artifactId>
-        <version>9.11.1</version>
+        <groupId>org.scala-lang</groupId>
+        <artifactId>scala3-library_3</artifactId>
+        <version>3.7.4</version>
       </dependency>
     </dependencies>
   </dependencyManagement>
@@ -105,14 +114,13 @@
     <dependency>
       <groupId>org.neo4j.driver</groupId>
       <artifactId>neo4j-java-driver</artifactId>
-      <version>5.28.16</version>
       <scope>test</scope>
     </dependency>
     <!-- GPL, so only a test server. The tests need neither its importers nor its logger. -->
     <dependency>
       <groupId>org.neo4j</groupId>
       <artifactId>neo4j</artifactId>
-      <version>5.26.30</version>
+      <version>2026.10.2</version>
       <scope>test</scope>
       <exclusions>
         <exclusion>

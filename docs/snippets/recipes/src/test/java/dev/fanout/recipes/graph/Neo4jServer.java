@@ -13,9 +13,10 @@ import org.neo4j.configuration.connectors.ConnectorType;
 import org.neo4j.configuration.helpers.SocketAddress;
 import org.neo4j.dbms.api.DatabaseManagementService;
 import org.neo4j.dbms.api.DatabaseManagementServiceBuilder;
+import org.neo4j.fleetmanagement.FleetManagementSettings;
 import org.neo4j.kernel.internal.GraphDatabaseAPI;
 
-/** An embedded Neo4j that serves Bolt on a free loopback port, with usage reporting off. */
+/** An embedded Neo4j that serves Bolt on a free loopback port, with usage reporting and discovery off. */
 final class Neo4jServer {
 
     private final DatabaseManagementService service;
@@ -23,6 +24,8 @@ final class Neo4jServer {
     Neo4jServer(Path home) {
         service = new DatabaseManagementServiceBuilder(home)
                 .setConfig(GraphDatabaseSettings.udc_enabled, false)
+                .setConfig(FleetManagementSettings.fleet_manager_enabled, false)
+                .setConfig(BoltConnector.enable_discovery, false) // would broadcast on the local network
                 .setConfig(GraphDatabaseSettings.pagecache_memory, 16L << 20)
                 .setConfig(GraphDatabaseSettings.preallocate_logical_logs, false)
                 .setConfig(GraphDatabaseSettings.shutdown_transaction_end_timeout, Duration.ZERO)
