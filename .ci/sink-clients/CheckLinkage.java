@@ -58,7 +58,7 @@ public final class CheckLinkage {
                 "javac",
                 sources,
                 "--release",
-                "17",
+                "25",
                 "-proc:none",
                 "-parameters",
                 "-encoding",

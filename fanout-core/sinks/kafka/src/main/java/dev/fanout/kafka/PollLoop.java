@@ -17,6 +17,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import org.apache.kafka.clients.consumer.CloseOptions;
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerRebalanceListener;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
@@ -397,15 +398,13 @@ final class PollLoop implements ConsumerRebalanceListener {
         }
     }
 
-    // The replacement of close(Duration) does not exist in the 3.x clients, which Spring Boot 3 selects.
-    @SuppressWarnings("deprecation")
     private void closeConsumer() {
         Thread.interrupted();
         try {
             try {
                 onPartitionsRevoked(List.copyOf(workers.keySet()));
             } finally {
-                consumer.close(BROKER_TIMEOUT);
+                consumer.close(CloseOptions.timeout(BROKER_TIMEOUT));
             }
         } catch (RuntimeException e) {
             LOG.warn("The consumer of group {} did not close cleanly", context.group(), e);

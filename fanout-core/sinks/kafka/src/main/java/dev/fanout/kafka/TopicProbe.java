@@ -8,6 +8,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
+import org.apache.kafka.clients.consumer.CloseOptions;
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.common.InvalidRecordException;
 import org.apache.kafka.common.KafkaException;
@@ -120,13 +121,11 @@ final class TopicProbe {
         }
     }
 
-    // The replacement of close(Duration) does not exist in the 3.x clients, which Spring Boot 3 selects.
-    @SuppressWarnings("deprecation")
     private void closeConsumer() {
         Consumer<byte[], byte[]> client = consumer;
         consumer = null;
         if (client != null) {
-            client.close(Duration.ZERO);
+            client.close(CloseOptions.timeout(Duration.ZERO));
         }
     }
 }

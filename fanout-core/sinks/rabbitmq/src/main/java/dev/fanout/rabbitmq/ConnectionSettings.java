@@ -6,7 +6,6 @@ import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
 import com.rabbitmq.client.SocketConfigurator;
 import com.rabbitmq.client.observation.ObservationCollector;
-import dev.fanout.FanoutException;
 import java.io.IOException;
 import java.net.Socket;
 import java.time.Duration;
@@ -96,7 +95,7 @@ final class ConnectionSettings {
         // A recovered channel would restart its sequence numbers, and never confirm the messages in flight.
         copy.setAutomaticRecoveryEnabled(false);
         // Only blocking I/O exposes the socket, which BrokerConnection.abort() needs.
-        useBlockingIo(copy);
+        copy.useBlockingIo();
         // A collector would replace the event's trace context with that of the writer thread.
         copy.setObservationCollector(ObservationCollector.NO_OP);
         // Leave time to try another node of a cluster.
@@ -107,19 +106,10 @@ final class ConnectionSettings {
         return copy;
     }
 
-    /** Netty's settings have no getter, and older clients lack them. */
+    /** Netty's settings have no getter. */
     private static boolean hasTlsForNettyOnly(ConnectionFactory given) {
         ConnectionFactory probe = given.clone();
         probe.setSslContextFactory(null);
         return probe.isSSL() && !(probe.getSocketFactory() instanceof SSLSocketFactory);
-    }
-
-    /** Uses reflection, because the method has another return type in amqp-client 5.27. */
-    private static void useBlockingIo(ConnectionFactory factory) {
-        try {
-            ConnectionFactory.class.getMethod("useBlockingIo").invoke(factory);
-        } catch (ReflectiveOperationException failure) {
-            throw new FanoutException("cannot select blocking I/O: use amqp-client 5.25 or a later 5.x", failure);
-        }
     }
 }

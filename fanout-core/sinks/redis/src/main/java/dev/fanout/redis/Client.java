@@ -25,7 +25,7 @@ import redis.clients.jedis.providers.PooledConnectionProvider;
 import redis.clients.jedis.resps.ScanResult;
 import redis.clients.jedis.util.JedisClusterCRC16;
 
-/** Runs pipelines and scans in the same way on a single server and on a cluster, with Jedis 6 to 8. */
+/** Runs pipelines and scans in the same way on a single server and on a cluster, with Jedis 7.4 or 8. */
 final class Client {
 
     private static final Logger LOG = LoggerFactory.getLogger(Client.class);
@@ -37,8 +37,7 @@ final class Client {
     private final UnifiedJedis jedis;
     private final @Nullable Object provider;
 
-    // Called by reflection, because its return type differs between Jedis 6 and 7.
-    private final Method pipelined;
+    // Called by reflection, because only the cluster client of Jedis 8 has it.
     private final @Nullable Method refreshTopology;
 
     // A cluster pipeline holds one connection while it borrows the next. Without a limit, many partitions could
@@ -47,11 +46,6 @@ final class Client {
 
     Client(UnifiedJedis jedis) {
         this.jedis = jedis;
-        Method method = find(UnifiedJedis.class, "pipelined");
-        if (method == null) {
-            throw new FanoutException("this version of Jedis has no UnifiedJedis.pipelined(): use Jedis 6 to 8");
-        }
-        this.pipelined = method;
         this.refreshTopology = find(jedis.getClass(), "refreshClusterTopology");
         this.provider = provider(jedis);
     }
@@ -109,7 +103,7 @@ final class Client {
         List<Response<? extends R>> responses = new ArrayList<>(items.size());
         RuntimeException broken = null;
         pipelines.acquire();
-        try (AbstractPipeline pipeline = (AbstractPipeline) invoke(pipelined)) {
+        try (AbstractPipeline pipeline = jedis.pipelined()) {
             for (I item : items) {
                 responses.add(command.apply(pipeline, item));
             }
@@ -152,7 +146,7 @@ final class Client {
     /** Passes the keys of matching hashes on all nodes to the consumer, page by page. A key may occur repeatedly. */
     void scanHashes(String pattern, PageConsumer consumer) throws InterruptedException {
         if (!isCluster()) {
-            // With Sentinel, scanIteration of Jedis 6.0 and 7.0 never returns its connection to the pool.
+            // scanIteration never returns its connection to a provider that does not expose its pools.
             ScanParams params = new ScanParams().match(pattern).count(SCAN_COUNT);
             ScanResult<String> page = null;
             do {
@@ -183,9 +177,9 @@ final class Client {
         return String.valueOf(failure.getMessage()).contains("WRONGTYPE Operation");
     }
 
-    private Object invoke(Method method) {
+    private void invoke(Method method) {
         try {
-            return method.invoke(jedis);
+            method.invoke(jedis);
         } catch (InvocationTargetException failure) {
             throw failure.getCause() instanceof RuntimeException cause
                     ? cause
@@ -202,7 +196,7 @@ final class Client {
             field.setAccessible(true);
             return field.get(jedis);
         } catch (ReflectiveOperationException | InaccessibleObjectException failure) {
-            throw new FanoutException("cannot read UnifiedJedis.provider: use Jedis 6 to 8", failure);
+            throw new FanoutException("cannot read UnifiedJedis.provider: use Jedis 7.4 or 8", failure);
         }
     }
 

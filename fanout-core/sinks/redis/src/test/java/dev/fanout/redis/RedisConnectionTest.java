@@ -33,7 +33,7 @@ import redis.clients.jedis.UnifiedJedis;
 import redis.clients.jedis.providers.PooledConnectionProvider;
 import redis.clients.jedis.providers.SentineledConnectionProvider;
 
-/** Tests the manual's client, with TLS and rotated credentials. Uses only what Jedis 6 to 8 have in common. */
+/** Tests the manual's client, with TLS and rotated credentials. Uses only what Jedis 7.4 and 8 have in common. */
 @Tag("long")
 class RedisConnectionTest {
 
