@@ -31,7 +31,7 @@ public class AppendConvention implements GlobalObservationConvention<AppendConte
     @Override
     public String getContextualName(AppendContext context) {
         List<String> streams = streams(context);
-        return streams.size() == 1 ? "send " + streams.get(0) : "send";
+        return streams.size() == 1 ? "send " + streams.getFirst() : "send";
     }
 
     @Override
@@ -39,7 +39,7 @@ public class AppendConvention implements GlobalObservationConvention<AppendConte
         List<String> streams = streams(context);
         String destination = switch (streams.size()) {
             case 0 -> "none";
-            case 1 -> streams.get(0);
+            case 1 -> streams.getFirst();
             default -> "multiple";
         };
         return MessagingKeys.operation("send", destination);
@@ -51,16 +51,18 @@ public class AppendConvention implements GlobalObservationConvention<AppendConte
         int count = appends.stream().mapToInt(append -> append.events().size()).sum();
         KeyValues keys = MessagingKeys.call(context, count);
         if (appends.size() == 1) {
-            keys = keys.and(MessagingKeys.ENTITY, appends.get(0).entity().toString());
+            keys = keys.and(MessagingKeys.ENTITY, appends.getFirst().entity().toString());
             if (count == 1) {
                 keys = keys.and(
-                        MessagingKeys.EVENT_TYPE, appends.get(0).events().get(0).type());
+                        MessagingKeys.EVENT_TYPE,
+                        appends.getFirst().events().getFirst().type());
             }
         }
         List<Appended> results = context.getResults();
         return count == 1 && results.size() == 1
                 ? keys.and(
-                        MessagingKeys.MESSAGE_ID, results.get(0).last().event().toString())
+                        MessagingKeys.MESSAGE_ID,
+                        results.getFirst().last().event().toString())
                 : keys;
     }
 

@@ -79,7 +79,7 @@ final class ChildMeters {
             partitionGroups.add(registerPartition(partitionGroups.size()));
         }
         while (partitionGroups.size() > current.size()) {
-            partitionGroups.remove(partitionGroups.size() - 1).remove();
+            partitionGroups.removeLast().remove();
         }
     }
 

@@ -78,13 +78,12 @@ public final class ObservationInterceptor implements FanoutInterceptor {
             @Override
             public void delivered(List<Outcome> outcomes) {
                 context.setOutcomes(outcomes);
-                Outcome outcome = context.outcome();
-                if (outcome instanceof Outcome.Failed failure) {
-                    failed(failure.cause());
-                } else if (outcome instanceof Outcome.Park park) {
-                    failed(new FanoutException("parked: " + park.why()));
-                } else if (outcome instanceof Outcome.Unknown unknown) {
-                    failed(new FanoutException("unknown event: " + unknown.why()));
+                switch (context.outcome()) {
+                    case Outcome.Failed(Throwable cause) -> failed(cause);
+                    case Outcome.Park(String why) -> failed(new FanoutException("parked: " + why));
+                    case Outcome.Unknown(String why) -> failed(new FanoutException("unknown event: " + why));
+                    case Outcome.Done _, Outcome.Skip _, Outcome.Retry _ -> {}
+                    case null -> {}
                 }
             }
         };

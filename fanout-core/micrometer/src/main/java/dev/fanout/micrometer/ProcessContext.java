@@ -21,7 +21,7 @@ public final class ProcessContext extends ReceiverContext<Map<String, String>> {
     ProcessContext(Delivery delivery) {
         super(ProcessContext::header);
         this.delivery = delivery;
-        setCarrier(delivery.events().size() == 1 ? delivery.events().get(0).headers() : Map.of());
+        setCarrier(delivery.events().size() == 1 ? delivery.events().getFirst().headers() : Map.of());
     }
 
     /**

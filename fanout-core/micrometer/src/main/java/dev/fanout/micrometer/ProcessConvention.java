@@ -47,25 +47,25 @@ public class ProcessConvention implements GlobalObservationConvention<ProcessCon
         if (events.size() > 1) {
             return keys;
         }
-        Event event = events.get(0);
+        Event event = events.getFirst();
         return keys.and(MessagingKeys.MESSAGE_ID, event.id().toString())
                 .and(MessagingKeys.ENTITY, event.entity().toString())
                 .and(MessagingKeys.EVENT_TYPE, event.type());
     }
 
     private static String outcome(ProcessContext context) {
-        Outcome outcome = context.outcome();
-        if (outcome instanceof Outcome.Done) {
-            return "applied";
-        } else if (outcome instanceof Outcome.Skip) {
-            return "skipped";
-        } else if (outcome instanceof Outcome.Retry) {
-            return "retry";
-        } else if (outcome instanceof Outcome.Park) {
-            return "parked";
-        } else if (outcome instanceof Outcome.Unknown) {
-            return "unknown";
-        }
+        return switch (context.outcome()) {
+            case Outcome.Done _ -> "applied";
+            case Outcome.Skip _ -> "skipped";
+            case Outcome.Retry _ -> "retry";
+            case Outcome.Park _ -> "parked";
+            case Outcome.Unknown _ -> "unknown";
+            case Outcome.Failed _ -> failedOrNone(context);
+            case null -> failedOrNone(context);
+        };
+    }
+
+    private static String failedOrNone(ProcessContext context) {
         return context.getError() == null ? "none" : "failed";
     }
 }

@@ -73,7 +73,7 @@ final class BrokerMonitor {
         stopped.countDown();
         thread.interrupt();
         try {
-            thread.join(timeout.toMillis());
+            thread.join(timeout);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }

@@ -165,7 +165,7 @@ final class CompactionMonitor {
         if (thread != null) {
             thread.interrupt();
             try {
-                thread.join(SAMPLE_TIMEOUT.toMillis());
+                thread.join(SAMPLE_TIMEOUT);
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
             }

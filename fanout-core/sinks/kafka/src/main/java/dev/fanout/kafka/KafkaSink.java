@@ -124,7 +124,7 @@ public final class KafkaSink implements Projection, AutoCloseable {
 
     @Override
     public Outcome apply(Event event) throws InterruptedException {
-        return apply(List.of(event)).get(0);
+        return apply(List.of(event)).getFirst();
     }
 
     @Override

@@ -333,14 +333,14 @@ final class OrderedProducer {
 
     private static String remedy(Throwable failure) {
         for (Throwable cause : CauseChain.of(failure)) {
-            if (cause instanceof AuthenticationException) {
-                return "correct the producer's credentials";
-            } else if (cause instanceof AuthorizationException) {
-                return "allow the producer to write to the topic";
-            } else if (cause instanceof UnknownTopicOrPartitionException) {
-                return "create the topic";
-            } else if (TopicProbe.isTopicFault(cause)) {
-                return "correct the topic's name or settings";
+            String remedy = switch (cause) {
+                case AuthenticationException _ -> "correct the producer's credentials";
+                case AuthorizationException _ -> "allow the producer to write to the topic";
+                case UnknownTopicOrPartitionException _ -> "create the topic";
+                default -> TopicProbe.isTopicFault(cause) ? "correct the topic's name or settings" : null;
+            };
+            if (remedy != null) {
+                return remedy;
             }
         }
         return "check that the brokers are reachable, and that the topic exists and has enough in-sync replicas";

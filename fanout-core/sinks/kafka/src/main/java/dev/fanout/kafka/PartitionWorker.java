@@ -57,7 +57,7 @@ final class PartitionWorker {
             boolean skipsDebezium) {
 
         Duration backoff(int failures) {
-            Duration doubled = settings.retryBackoff().multipliedBy(1L << Math.min(Math.max(failures - 1, 0), 30));
+            Duration doubled = settings.retryBackoff().multipliedBy(1L << Math.clamp(failures - 1, 0, 30));
             return doubled.compareTo(settings.retryBackoffCap()) < 0 ? doubled : settings.retryBackoffCap();
         }
     }
@@ -202,7 +202,7 @@ final class PartitionWorker {
         try {
             TimeUnit.NANOSECONDS.timedJoin(thread, deadlineNanos - System.nanoTime());
             CallThread.interruptCall(thread);
-            thread.join(INTERRUPT_GRACE.toMillis());
+            thread.join(INTERRUPT_GRACE);
         } catch (InterruptedException e) {
             CallThread.interruptCall(thread);
             Thread.currentThread().interrupt();
@@ -218,7 +218,7 @@ final class PartitionWorker {
             try {
                 delay = deliver(batch);
             } catch (Throwable failure) {
-                delay = block(batch.get(0), "the runner failed", failure);
+                delay = block(batch.getFirst(), "the runner failed", failure);
             }
             if (removeDone() && delay.isZero()) {
                 unblock();
@@ -273,7 +273,7 @@ final class PartitionWorker {
             batchLimit = Math.max(1, events.size() / 2);
             return events.size() > 1 && !isAwaited(failure)
                     ? Duration.ZERO
-                    : failed(batch.get(0), events.get(0), failure);
+                    : failed(batch.getFirst(), events.getFirst(), failure);
         }
         for (int i = 0; i < outcomes.size(); i++) {
             if (!outcomes.get(i).acknowledged()) {
@@ -298,27 +298,31 @@ final class PartitionWorker {
     private Duration skip(List<Entry> batch) {
         if (!loggedSkip) {
             loggedSkip = true;
-            LOG.info("Group {} skips Debezium's records, starting at {}", context.group(), position(batch.get(0)));
+            LOG.info("Group {} skips Debezium's records, starting at {}", context.group(), position(batch.getFirst()));
         }
         batch.stream().takeWhile(this::isSkipped).forEach(entry -> entry.done = true);
         return Duration.ZERO;
     }
 
     private Duration unacknowledged(Entry entry, Event event, Outcome outcome, boolean alone) {
-        if (outcome instanceof Outcome.Retry retry) {
-            problem = blockedAt(entry) + "the projection asked for a retry after " + retry.after();
-            return FailurePolicy.pause(retry);
-        }
-        if (outcome instanceof Outcome.Unknown unknown) {
-            return block(
-                    entry,
-                    "this release cannot handle " + describe(event) + "; deploy one that can",
-                    new FanoutException(unknown.why()));
-        }
-        if (outcome instanceof Outcome.Park park) {
-            return reject(entry, "the projection parked " + describe(event), new FanoutException(park.why()));
-        }
-        Throwable cause = ((Outcome.Failed) outcome).cause();
+        return switch (outcome) {
+            case Outcome.Retry retry -> {
+                problem = blockedAt(entry) + "the projection asked for a retry after " + retry.after();
+                yield FailurePolicy.pause(retry);
+            }
+            case Outcome.Unknown(String why) ->
+                block(
+                        entry,
+                        "this release cannot handle " + describe(event) + "; deploy one that can",
+                        new FanoutException(why));
+            case Outcome.Park(String why) ->
+                reject(entry, "the projection parked " + describe(event), new FanoutException(why));
+            case Outcome.Failed(Throwable cause) -> failedOutcome(entry, event, cause, alone);
+            case Outcome.Done _, Outcome.Skip _ -> throw new IllegalArgumentException(outcome + " is acknowledged");
+        };
+    }
+
+    private Duration failedOutcome(Entry entry, Event event, Throwable cause, boolean alone) {
         if (isAwaited(cause)) {
             return failed(entry, event, cause);
         }
@@ -344,8 +348,8 @@ final class PartitionWorker {
                 entry.done = true;
                 return Duration.ZERO;
             }
-            if (again instanceof Outcome.Failed failed && !isAwaited(failed.cause())) {
-                return reject(entry, reason, failed.cause());
+            if (again instanceof Outcome.Failed(Throwable repeated) && !isAwaited(repeated)) {
+                return reject(entry, reason, repeated);
             }
         }
         return block(entry, reason, cause);
@@ -422,7 +426,7 @@ final class PartitionWorker {
 
     private Outcome callAlone(Event event, Entry entry) {
         try {
-            return call(List.of(event), List.of(entry)).get(0);
+            return call(List.of(event), List.of(entry)).getFirst();
         } catch (Throwable failure) {
             return Outcome.failed(failure);
         }
@@ -435,7 +439,7 @@ final class PartitionWorker {
         try {
             Projection projection = context.projection().call();
             takesBatches = BatchMethod.takesBatches(projection, false);
-            List<Event> passed = takesBatches ? List.copyOf(events) : List.of(events.get(0));
+            List<Event> passed = takesBatches ? List.copyOf(events) : List.of(events.getFirst());
             entries.subList(0, passed.size()).forEach(entry -> entry.calls++);
             ReadTrackingList tracked = new ReadTrackingList(passed);
             outcomes = DeliveryScope.call(

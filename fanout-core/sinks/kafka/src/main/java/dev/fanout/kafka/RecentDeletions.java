@@ -2,7 +2,7 @@
 package dev.fanout.kafka;
 
 import java.util.LinkedHashSet;
-import java.util.Set;
+import java.util.SequencedSet;
 import org.apache.kafka.common.header.Headers;
 
 /**
@@ -14,7 +14,7 @@ final class RecentDeletions {
     /** Only concurrent sends come between the two records. Losing an entry costs only a repeat. */
     private static final int CAPACITY = 1_024;
 
-    private final Set<String> deletions = new LinkedHashSet<>();
+    private final SequencedSet<String> deletions = new LinkedHashSet<>();
 
     /** Takes the partition's next record, and returns whether it follows a deletion that was passed earlier. */
     boolean isFollowUp(Headers headers) {
@@ -27,7 +27,7 @@ final class RecentDeletions {
             return deletions.remove(deletion);
         }
         if (deletions.add(deletion) && deletions.size() > CAPACITY) {
-            deletions.remove(deletions.iterator().next());
+            deletions.removeFirst();
         }
         return false;
     }

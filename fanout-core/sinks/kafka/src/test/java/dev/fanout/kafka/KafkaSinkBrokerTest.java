@@ -278,7 +278,8 @@ class KafkaSinkBrokerTest {
         Map<String, Object> properties = Map.of(
                 "spring.kafka.bootstrap-servers", broker.bootstrapServers(),
                 "spring.kafka.producer.key-serializer", "org.apache.kafka.common.serialization.LongSerializer",
-                "spring.kafka.producer.value-serializer", "org.springframework.kafka.support.serializer.JacksonJsonSerializer",
+                "spring.kafka.producer.value-serializer",
+                        "org.springframework.kafka.support.serializer.JacksonJsonSerializer",
                 "spring.kafka.producer.transaction-id-prefix", "shop-",
                 "spring.kafka.producer.properties.transactional.id", "shop");
         try (AnnotationConfigApplicationContext context = new AnnotationConfigApplicationContext()) {

@@ -154,9 +154,9 @@ final class AuditedIndex implements AuditedStore {
         JsonObject description = describe();
         SourceChanges changes = SourceChanges.of(description);
         ExcludedVectors vectors = comparedVectors(description);
-        Place place = places(List.of(repair.key()), vectors).get(0);
+        Place place = places(List.of(repair.key()), vectors).getFirst();
         List<Entry> entries = entries(List.of(place), changes, vectors);
-        String revision = entries.isEmpty() ? null : entries.get(0).revision();
+        String revision = entries.isEmpty() ? null : entries.getFirst().revision();
         StoredDocument stored = place.stored();
         return Objects.equals(revision, repair.found().revision())
                 && (stored == null || isOwn(place, stored))
@@ -313,7 +313,7 @@ final class AuditedIndex implements AuditedStore {
         JsonObjectBuilder metadata = JSON.createObjectBuilder();
         object(hit, "fields").forEach((path, values) -> {
             if (path.startsWith(METADATA + ".") && values instanceof JsonArray array && array.size() == 1) {
-                metadata.add(path.substring(METADATA.length() + 1), array.get(0));
+                metadata.add(path.substring(METADATA.length() + 1), array.getFirst());
             }
         });
         return metadata.build();

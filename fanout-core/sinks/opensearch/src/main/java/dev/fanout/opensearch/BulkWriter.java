@@ -127,7 +127,7 @@ final class BulkWriter {
 
     /** Writes an event even if the index holds its version already. */
     Outcome repair(Event event) throws InterruptedException {
-        return write(List.of(event), true).get(0);
+        return write(List.of(event), true).getFirst();
     }
 
     private List<Outcome> write(List<Event> batch, boolean isRepair) throws InterruptedException {
@@ -236,7 +236,7 @@ final class BulkWriter {
     }
 
     private void receive(List<Write> writes, Call call, long deadline) throws InterruptedException {
-        Write first = writes.get(0);
+        Write first = writes.getFirst();
         Reply reply;
         try {
             reply = api.await(call);
@@ -305,7 +305,7 @@ final class BulkWriter {
             }
             List<EntityRef> entities =
                     writes.stream().map(write -> write.event.entity()).toList();
-            Map<EntityRef, StoredDocument> stored = documents.get(generation, entities, writes.get(0).isRepair);
+            Map<EntityRef, StoredDocument> stored = documents.get(generation, entities, writes.getFirst().isRepair);
             Map<EntityRef, Long> deleted = documents.deleted(entities);
             Map<EntityRef, List<Event>> events =
                     chunk.stream().map(write -> write.event).collect(groupingBy(Event::entity));

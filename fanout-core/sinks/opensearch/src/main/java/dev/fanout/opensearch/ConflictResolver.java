@@ -6,7 +6,7 @@ import dev.fanout.Event;
 import dev.fanout.Fanout;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
+import java.util.SequencedMap;
 
 /**
  * Decides what a version conflict means. The conflict only shows that {@code _version} is high, which any writer can
@@ -31,7 +31,7 @@ final class ConflictResolver {
     private record Conflict(long gateVersion, long sequenceNumber, long primaryTerm) {}
 
     /** In insertion order. An evicted entry costs one more retry. */
-    private final Map<EntityRef, Conflict> awaitingRetry = new LinkedHashMap<>();
+    private final SequencedMap<EntityRef, Conflict> awaitingRetry = new LinkedHashMap<>();
 
     /**
      * Decides one conflict.
@@ -84,7 +84,7 @@ final class ConflictResolver {
         }
         awaitingRetry.put(entity, conflict);
         if (awaitingRetry.size() > MAX_AWAITED_RETRIES) {
-            awaitingRetry.remove(awaitingRetry.keySet().iterator().next());
+            awaitingRetry.pollFirstEntry();
         }
         return false;
     }

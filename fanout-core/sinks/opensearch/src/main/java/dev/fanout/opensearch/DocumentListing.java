@@ -67,7 +67,7 @@ final class DocumentListing {
         if (page.isEmpty()) {
             hits(generation, search(WITHOUT_ENTITY, limit)).forEach(hit -> page.add(stray(hit)));
         }
-        if (last != null && !last.equals(page.get(page.size() - 1))) {
+        if (last != null && !last.equals(page.getLast())) {
             page.add(last); // the next page starts after the last element, so that must be a sort key
         }
         return page;

@@ -139,9 +139,7 @@ final class DocumentRepair {
         if (item.isConflict() || (item.isOk() && !BulkOutcomes.isDropped(item))) {
             return item.isOk();
         }
-        if (!item.isOk()
-                && outcomes.refused(item, false) instanceof Outcome.Failed failed
-                && failed.cause() instanceof OutageException outage) {
+        if (!item.isOk() && outcomes.refused(item, false) instanceof Outcome.Failed(OutageException outage)) {
             throw outage;
         }
         throw new FanoutException(indexes.index(generation) + " refused or dropped the document (" + item.summary()

@@ -61,7 +61,7 @@ record GenerationCheck(RestApi api, Indexes indexes, boolean rebuildsOnChange) {
         List<String> installations = meta.list(IndexMeta.INSTALLATIONS);
         return installations.isEmpty()
                 ? !List.of("", indexes.creator()).contains(meta.text(IndexMeta.CREATOR))
-                : !installations.get(0).equals(indexes.installation.get());
+                : !installations.getFirst().equals(indexes.installation.get());
     }
 
     /** Shards or children that shared the previous generation each fill the next one. */

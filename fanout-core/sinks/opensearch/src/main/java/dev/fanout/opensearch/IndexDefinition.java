@@ -103,15 +103,17 @@ final class IndexDefinition {
 
     /** Ignores the order of keys, and the quotes of a number or boolean. Indexes store its checksum, so it MUST NOT change. */
     private static String canonical(JsonValue value) {
-        if (value instanceof JsonObject object) {
-            Map<String, String> sorted = new TreeMap<>();
-            object.forEach((key, member) -> sorted.put(key, canonical(member)));
-            return sorted.toString();
-        }
-        if (value instanceof JsonArray array) {
-            return array.stream().map(IndexDefinition::canonical).toList().toString();
-        }
-        return '"' + (value instanceof JsonString text ? text.getString() : value.toString()) + '"';
+        return switch (value) {
+            case JsonObject object -> {
+                Map<String, String> sorted = new TreeMap<>();
+                object.forEach((key, member) -> sorted.put(key, canonical(member)));
+                yield sorted.toString();
+            }
+            case JsonArray array ->
+                array.stream().map(IndexDefinition::canonical).toList().toString();
+            case JsonString text -> '"' + text.getString() + '"';
+            default -> '"' + value.toString() + '"';
+        };
     }
 
     String checksum() {

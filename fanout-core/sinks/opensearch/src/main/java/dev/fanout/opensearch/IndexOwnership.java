@@ -21,7 +21,7 @@ import org.slf4j.LoggerFactory;
  * Keeps the owners in the mapping of the serving index, or for an existing index in that of the {@link Deletions}.
  *
  * <p>Also records which database or test created the index, and which have written to it. By this record, tests share and empty
- * their own indexes, shards follow each other's rebuilds, and nodes of release 0.12 recognize the index.
+ * their own indexes, and shards follow each other's rebuilds.
  */
 final class IndexOwnership extends ManagedStore {
 
@@ -389,7 +389,7 @@ final class IndexOwnership extends ManagedStore {
                 : Optional.of("this test would write to the index '" + name + "', which "
                         + (others.isEmpty()
                                 ? "holds documents and is not marked as a test's"
-                                : "the application uses (" + others.get(0) + ")")
+                                : "the application uses (" + others.getFirst() + ")")
                         + ": give the tests " + PREFIX
                         + "=test-), or turn the sink off with fanout.opensearch.<name>.enabled=false");
     }

@@ -64,7 +64,7 @@ final class IndexScan {
             throws InterruptedException {
         JsonObject settings = object(description, "settings", "index");
         Position at = Position.parse(position, settings.getString("uuid", ""));
-        int size = Math.max(1, Math.min(limit, MAX_HITS));
+        int size = Math.clamp(limit, 1, MAX_HITS);
         long end = at.window() == 0 ? highest(at.shard()) : at.end();
         long window = Math.max(at.window(), 2L * size);
         long to = Math.min(end, at.after() + window);
@@ -88,7 +88,7 @@ final class IndexScan {
 
     private long highest(int shard) throws InterruptedException {
         List<JsonObject> hits = search(shard, -1, Long.MAX_VALUE, "desc", 1);
-        return hits.isEmpty() ? -1 : sequence(hits.get(0));
+        return hits.isEmpty() ? -1 : sequence(hits.getFirst());
     }
 
     private List<JsonObject> search(int shard, long after, long to, String order, int size)

@@ -279,16 +279,14 @@ public final class OpenSearchSink implements Projection, Inspectable<Projection>
     public void reapply(Event event) throws InterruptedException {
         int generation = indexes.ensureActive();
         indexes.check(generation);
-        Outcome outcome = new Generation(generation, true).writer.repair(event);
-        if (outcome instanceof Outcome.Failed failed) {
-            throw new FanoutException(event.entity() + " was not repaired: " + failed.cause(), failed.cause());
-        }
-        if (outcome instanceof Outcome.Park park) {
-            throw new FanoutException(event.entity() + " was not repaired: " + park.why());
-        }
-        if (!outcome.acknowledged()) {
-            throw new FanoutException(event.entity() + " was not repaired, because its document may be newer or the"
-                    + " request timed out: verify and repair it again");
+        switch (new Generation(generation, true).writer.repair(event)) {
+            case Outcome.Done _, Outcome.Skip _ -> {}
+            case Outcome.Failed(Throwable cause) ->
+                throw new FanoutException(event.entity() + " was not repaired: " + cause, cause);
+            case Outcome.Park(String why) -> throw new FanoutException(event.entity() + " was not repaired: " + why);
+            case Outcome.Retry _, Outcome.Unknown _ ->
+                throw new FanoutException(event.entity() + " was not repaired, because its document may be newer or the"
+                        + " request timed out: verify and repair it again");
         }
     }
 
@@ -375,7 +373,7 @@ public final class OpenSearchSink implements Projection, Inspectable<Projection>
 
         @Override
         public Outcome apply(Event event) throws InterruptedException {
-            return apply(List.of(event)).get(0);
+            return apply(List.of(event)).getFirst();
         }
 
         @Override

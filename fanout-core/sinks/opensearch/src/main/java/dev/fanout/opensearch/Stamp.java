@@ -81,23 +81,20 @@ record Stamp(long gateVersion, long documentVersion, long checksum) {
     }
 
     private static long hash(long path, JsonValue value) {
-        if (value instanceof JsonObject object) {
-            return hash(path, "{") + sum(path, object);
-        }
-        if (value instanceof JsonArray array) {
-            long hash = hash(path, "[");
-            for (JsonValue element : array) {
-                hash = mix(hash + hash(hash, element));
+        return switch (value) {
+            case JsonObject object -> hash(path, "{") + sum(path, object);
+            case JsonArray array -> {
+                long hash = hash(path, "[");
+                for (JsonValue element : array) {
+                    hash = mix(hash + hash(hash, element));
+                }
+                yield hash;
             }
-            return hash;
-        }
-        if (value instanceof JsonString text) {
-            return hashString(path, text.getString());
-        }
-        if (value instanceof JsonNumber number && !number.isIntegral()) {
-            return mix(path + Double.doubleToLongBits(number.doubleValue()));
-        }
-        return hash(path + 2, value.toString());
+            case JsonString text -> hashString(path, text.getString());
+            case JsonNumber number
+            when !number.isIntegral() -> mix(path + Double.doubleToLongBits(number.doubleValue()));
+            default -> hash(path + 2, value.toString());
+        };
     }
 
     private static long hashString(long path, String value) {

@@ -30,7 +30,7 @@ record StoredDocument(JsonObject response) {
         if (response.get("fields") instanceof JsonObject fields
                 && fields.get(Stamp.PATH) instanceof JsonArray values
                 && values.size() == 1) {
-            return Stamp.parse(values.get(0));
+            return Stamp.parse(values.getFirst());
         }
         JsonObject metadata = metadata();
         return metadata == null ? null : Stamp.parse(metadata.get(Stamp.FIELD));

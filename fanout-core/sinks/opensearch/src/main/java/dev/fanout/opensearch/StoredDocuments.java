@@ -14,6 +14,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Gatherers;
 
 /** Reads documents by id. It reads in real time, so it sees writes that no refresh has made searchable yet. */
 final class StoredDocuments {
@@ -49,8 +50,7 @@ final class StoredDocuments {
     Map<EntityRef, Long> versions(int generation, List<EntityRef> entities) throws InterruptedException {
         boolean sourceDiffers = indexes.sourceDiffers(generation);
         Map<EntityRef, Long> versions = new HashMap<>();
-        for (int from = 0; from < entities.size(); from += DOCUMENTS_PER_REQUEST) {
-            List<EntityRef> part = entities.subList(from, Math.min(entities.size(), from + DOCUMENTS_PER_REQUEST));
+        for (List<EntityRef> part : perRequest(entities)) {
             get(generation, part, true).forEach((entity, stored) -> {
                 if (!keys.belongsToAnother(entity, stored)) {
                     versions.put(entity, version(stored, sourceDiffers));
@@ -118,12 +118,14 @@ final class StoredDocuments {
             RestApi api, String index, Map<String, String> query, List<DocumentAddress> addresses, boolean mayBeMissing)
             throws InterruptedException {
         Map<DocumentAddress, StoredDocument> found = new HashMap<>();
-        for (int from = 0; from < addresses.size(); from += DOCUMENTS_PER_REQUEST) {
-            List<DocumentAddress> part =
-                    addresses.subList(from, Math.min(addresses.size(), from + DOCUMENTS_PER_REQUEST));
+        for (List<DocumentAddress> part : perRequest(addresses)) {
             found.putAll(request(api, index, query, part, mayBeMissing));
         }
         return found;
+    }
+
+    private static <T> List<List<T>> perRequest(List<T> all) {
+        return all.stream().gather(Gatherers.windowFixed(DOCUMENTS_PER_REQUEST)).toList();
     }
 
     private static Map<DocumentAddress, StoredDocument> request(

@@ -87,32 +87,34 @@ record Failures(String exchange, boolean skipsUnroutable) {
     Outcome of(Throwable failure) {
         Throwable root = failure;
         for (Throwable cause : CauseChain.of(failure)) {
-            if (cause instanceof CertificateException) {
-                return outage(
-                        String.valueOf(cause.getMessage()),
-                        "check the broker's certificate against the trust store and the host name",
-                        failure);
-            }
-            if (cause instanceof SSLPeerUnverifiedException) {
-                return outage(
-                        String.valueOf(cause.getMessage()),
-                        "call useSslProtocol(SSLContext) and enableHostnameVerification() on the factory. In Spring Boot,"
-                                + " keep spring.rabbitmq.ssl.validate-server-certificate and verify-hostname true, and use"
-                                + " trust-store instead of bundle",
-                        failure);
-            }
-            if (cause instanceof PossibleAuthenticationFailureException) {
-                return outage(String.valueOf(cause.getMessage()), "correct the credentials", failure);
-            }
-            if (cause instanceof ShutdownSignalException signal) {
-                if (signal.getReason() instanceof AMQP.Channel.Close close) {
+            switch (cause) {
+                case CertificateException _ -> {
+                    return outage(
+                            String.valueOf(cause.getMessage()),
+                            "check the broker's certificate against the trust store and the host name",
+                            failure);
+                }
+                case SSLPeerUnverifiedException _ -> {
+                    return outage(
+                            String.valueOf(cause.getMessage()),
+                            "call useSslProtocol(SSLContext) and enableHostnameVerification() on the factory. In Spring Boot,"
+                                    + " keep spring.rabbitmq.ssl.validate-server-certificate and verify-hostname true, and use"
+                                    + " trust-store instead of bundle",
+                            failure);
+                }
+                case PossibleAuthenticationFailureException _ -> {
+                    return outage(String.valueOf(cause.getMessage()), "correct the credentials", failure);
+                }
+                case ShutdownSignalException signal
+                when signal.getReason() instanceof AMQP.Channel.Close close -> {
                     return outage(close.getReplyText(), remedy(close.getReplyCode()), failure);
                 }
-                if (signal.getReason() instanceof AMQP.Connection.Close close) {
+                case ShutdownSignalException signal
+                when signal.getReason() instanceof AMQP.Connection.Close close -> {
                     return outage(close.getReplyText(), remedy(close.getReplyCode()), failure);
                 }
+                default -> root = cause;
             }
-            root = cause;
         }
         return outage(root.toString(), CHECK_BROKER, failure);
     }

@@ -95,7 +95,7 @@ record MessageLayout(String source, Function<? super Event, String> routingKey, 
                 .headers(headers)
                 .build();
         byte[] body = hasBody ? event.payload().json().getBytes(UTF_8) : new byte[0];
-        return new Message(keys.get(0), mandatory, properties, FIXED_HEADER_BYTES + sizeOf(headers), body);
+        return new Message(keys.getFirst(), mandatory, properties, FIXED_HEADER_BYTES + sizeOf(headers), body);
     }
 
     private Map<String, Object> headers(Event event) {

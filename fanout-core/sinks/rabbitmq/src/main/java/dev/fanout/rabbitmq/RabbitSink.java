@@ -80,18 +80,15 @@ public final class RabbitSink implements Projection, AutoCloseable {
 
     @Override
     public Outcome apply(Event event) {
-        return apply(List.of(event)).get(0);
+        return apply(List.of(event)).getFirst();
     }
 
     @Override
     public List<Outcome> apply(List<Event> batch) {
         List<Outcome> outcomes = new ArrayList<>(batches.apply(batch));
-        int last = outcomes.size() - 1;
-        if (last >= 0
-                && outcomes.get(last) instanceof Outcome.Failed failed
-                && failed.cause() instanceof TimeoutException) {
+        if (!outcomes.isEmpty() && outcomes.getLast() instanceof Outcome.Failed(TimeoutException _)) {
             outcomes.set(
-                    last,
+                    outcomes.size() - 1,
                     publisher.disconnect(new TimeoutException("no confirm within " + timeout.toMillis() + " ms")));
         }
         return outcomes;
@@ -117,7 +114,7 @@ public final class RabbitSink implements Projection, AutoCloseable {
         } catch (MessageLayout.UnsendableException unsendable) {
             return completedFuture(Outcome.park(String.valueOf(unsendable.getMessage())));
         }
-        CompletionStage<Outcome> result = publisher.publish(messages.get(0));
+        CompletionStage<Outcome> result = publisher.publish(messages.getFirst());
         for (Message next : messages.subList(1, messages.size())) {
             result = result.thenCompose(outcome -> outcome.acknowledged()
                     ? publisher.publish(next).thenApply(last -> last.acknowledged() ? outcome : last)

@@ -49,7 +49,7 @@ final class KeyLister {
         while (page.size() < limit && !window.isEmpty()) {
             page.add(Objects.requireNonNull(layout.entity(Objects.requireNonNull(window.pollFirst()))));
         }
-        position = page.isEmpty() ? null : page.get(page.size() - 1);
+        position = page.isEmpty() ? null : page.getLast();
         return page;
     }
 

@@ -42,8 +42,8 @@ final class KeyOwners extends ManagedStore {
         super("the Redis keys of '" + name + "'", isShared);
         this.client = client;
         this.markers = markers;
-        this.firstMarker = bytes(markers.keys().get(0));
-        this.key = bytes(markers.keys().get(0) + ":owners");
+        this.firstMarker = bytes(markers.keys().getFirst());
+        this.key = bytes(markers.keys().getFirst() + ":owners");
     }
 
     @Override

@@ -65,7 +65,7 @@ import redis.clients.jedis.exceptions.JedisDataException;
  * <h2>Limits in a cluster</h2>
  *
  * <ul>
- *   <li>Jedis 6 may not know a master that was just added. Give its cluster client a {@code topologyRefreshPeriod}.
+ *   <li>Jedis 7 may not know a master that was just added. Give its cluster client a {@code topologyRefreshPeriod}.
  *   <li>A shard that owns no range of 128 adjacent slots may have no marker, by which the sink detects lost data.
  *   <li>Do not reshard during a rebuild's reset or a verification: {@code SCAN} can miss keys that move. After
  *       resharding or a restart of Redis, the running pass of an audit can miss excess keys, and the next one finds
@@ -172,7 +172,7 @@ public final class RedisSink implements Projection, Inventory, AuditedStore {
 
     @Override
     public Outcome apply(Event event) {
-        return writer.write(List.of(event)).get(0);
+        return writer.write(List.of(event)).getFirst();
     }
 
     @Override
@@ -260,12 +260,12 @@ public final class RedisSink implements Projection, Inventory, AuditedStore {
     @Override
     public void reapply(Event event) {
         Outcome outcome = apply(event);
-        if (outcome instanceof Outcome.Failed failed && failed.cause() instanceof RuntimeException cause) {
+        if (outcome instanceof Outcome.Failed(RuntimeException cause)) {
             throw cause;
         }
         if (!outcome.acknowledged()) {
             throw new FanoutException("cannot repair " + event.entity() + ": "
-                    + (outcome instanceof Outcome.Park park ? park.why() : outcome));
+                    + (outcome instanceof Outcome.Park(String why) ? why : outcome));
         }
     }
 

@@ -27,7 +27,8 @@ final class StoreMarkers {
     /**
      * The arguments are a new token, the token and the count that the caller has seen, and the increment. The script
      * needs no command that the write script does not, so an existing account can run it. The field {@code checked}
-     * distinguishes a marker from one of release 0.12, which shows {@link KeyOwners} that a database has written without an owner.
+     * is in each marker that the script creates. A stored marker without it shows {@link KeyOwners} that a database has
+     * written without an owner.
      */
     private static final Script SCRIPT = new Script("""
             local key = KEYS[1]

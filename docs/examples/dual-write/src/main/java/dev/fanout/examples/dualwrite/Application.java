@@ -135,7 +135,7 @@ final class Application {
             try {
                 while (true) {
                     task.call();
-                    Thread.sleep(pause.toMillis());
+                    Thread.sleep(pause);
                 }
             } catch (Exception failure) {
                 abort(failure);

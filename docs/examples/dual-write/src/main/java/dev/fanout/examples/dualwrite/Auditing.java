@@ -78,7 +78,7 @@ final class Auditing {
                             .flatMap(Audits.Summary::lastPass)
                             .filter(last -> last.number() >= pass.getValue())
                             .isPresent());
-            Thread.sleep(Plan.POLL_INTERVAL.toMillis());
+            Thread.sleep(Plan.POLL_INTERVAL);
         }
         // A hot item's finding can outlast the divergence that caused it, and now stand for a later one.
         seen.clear();

@@ -104,7 +104,7 @@ final class Chart {
     }
 
     private double predicted(Result result) {
-        return Report.of(result.approach(), results).get(0).predictExposure(result.stores());
+        return Report.of(result.approach(), results).getFirst().predictExposure(result.stores());
     }
 
     private void heading(int top, String title) {

@@ -112,7 +112,7 @@ final class Outbox implements Application.Contender {
     @Override
     public void settle() throws InterruptedException {
         while (!fanout.status().isDrained()) {
-            Thread.sleep(Plan.POLL_INTERVAL.toMillis());
+            Thread.sleep(Plan.POLL_INTERVAL);
         }
         if (auditing != null) {
             auditing.awaitPass();

@@ -14,7 +14,7 @@ final class Report {
     private Report() {}
 
     static String of(Plan plan, List<Result> results) {
-        Result first = results.get(0);
+        Result first = results.getFirst();
         return format(
                         "Seed %d, %,d writes per table, observed for %.0f s on %d processors with Java %d."
                                 + " The fault rates are injected and are not field rates.\n\n",
@@ -80,7 +80,7 @@ final class Report {
         List<List<String>> rows = new ArrayList<>(List.of(header));
         for (Approach approach : plan.approaches()) {
             List<Result> own = of(approach, results);
-            Result base = own.get(0);
+            Result base = own.getFirst();
             List<String> row = new ArrayList<>(List.of(
                     approach.label,
                     format("%.1f %%", 100 * base.failureProbability()),
@@ -104,7 +104,7 @@ final class Report {
     }
 
     private static String table(List<List<String>> rows) {
-        int[] widths = new int[rows.get(0).size()];
+        int[] widths = new int[rows.getFirst().size()];
         rows.forEach(row ->
                 Arrays.setAll(widths, i -> Math.max(widths[i], row.get(i).length())));
         List<List<String>> lines = new ArrayList<>(rows);

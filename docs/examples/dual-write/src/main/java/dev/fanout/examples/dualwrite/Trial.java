@@ -64,17 +64,17 @@ final class Trial implements AutoCloseable {
     void run(List<Workload.Step> steps, long start) throws IOException, InterruptedException {
         for (Workload.Step step : steps) {
             TimeUnit.MICROSECONDS.sleep(start + step.at() * 1_000L - Clock.now());
-            if (step.action() instanceof Workload.Begin begin) {
-                phases.put(Clock.now(), begin.failure());
-            } else if (step.action() instanceof Workload.Send send) {
-                for (int store : send.dropReplyOf()) {
-                    send.writes().forEach(write -> proxiesOf(store).forEach(proxy -> proxy.dropReplyTo(write.id())));
+            switch (step.action()) {
+                case Workload.Begin(Failure failure) -> phases.put(Clock.now(), failure);
+                case Workload.Send(List<Write> writes, List<Integer> dropReplyOf) -> {
+                    for (int store : dropReplyOf) {
+                        writes.forEach(write -> proxiesOf(store).forEach(proxy -> proxy.dropReplyTo(write.id())));
+                    }
+                    send(writes);
                 }
-                send(send.writes());
-            } else if (step.action() instanceof Workload.Network network) {
-                proxiesOf(network.store()).forEach(proxy -> proxy.cut(network.cut()));
-            } else if (step.action() instanceof Workload.Kill kill) {
-                kill(kill.writes());
+                case Workload.Network(int store, boolean cut) ->
+                    proxiesOf(store).forEach(proxy -> proxy.cut(cut));
+                case Workload.Kill(List<Write> writes) -> kill(writes);
             }
         }
         Thread.sleep(plan.tail());

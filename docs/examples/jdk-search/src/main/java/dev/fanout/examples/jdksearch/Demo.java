@@ -139,7 +139,7 @@ final class Demo {
         for (String name : names.subList(1, names.size())) {
             Bookmarks.add(fanout, tx, "Eve", name);
         }
-        return Bookmarks.add(fanout, tx, "Eve", names.get(0));
+        return Bookmarks.add(fanout, tx, "Eve", names.getFirst());
     }
 
     private static Audits.Summary awaitPass(Audits audits, long number) {

@@ -16,10 +16,9 @@ public final class Main {
     /**
      * Runs the demo. With the system property {@code keep=true}, then serves the console until the process is stopped.
      *
-     * @param args ignored
      * @throws Exception if a step fails or has a wrong result
      */
-    public static void main(String[] args) throws Exception {
+    static void main() throws Exception {
         try (EmbeddedPostgres server = EmbeddedPostgres.start();
                 TestDatabase database = server.createDatabase()) {
             JdkTables.create(database, module -> module.startsWith("java."));

@@ -18,7 +18,7 @@ final class SecondNode {
     private SecondNode() {}
 
     /** Takes the JDBC URL, the user and the password. */
-    public static void main(String[] args) throws InterruptedException {
+    static void main(String[] args) throws InterruptedException {
         HikariDataSource pool = new HikariDataSource();
         pool.setJdbcUrl(args[0]);
         pool.setUsername(args[1]);
