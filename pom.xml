@@ -613,7 +613,6 @@
         <module>fanout-testkit/benchmarks</module>
         <module>fanout-postgres/spring-boot-starter/host-tests</module>
         <module>fanout-postgres/console/spring-tests</module>
-        <module>fanout-testkit/spring-boot/boot4-tests</module>
         <module>fanout-testkit/spring-boot/search-tests</module>
         <module>fanout-core/client-tests</module>
         <module>docs/snippets/recipes</module>

@@ -15,11 +15,10 @@
 
   <properties>
     <!-- Boot's versions replace the parent's. Boot's own dependencies do not converge. -->
-    <sample.boot.version>${spring-boot.version}</sample.boot.version>
-    <spring-data-opensearch.version>1.8.2</spring-data-opensearch.version>
-    <jackson2.version>2.21.4</jackson2.version>
-    <flyway.version>11.7.2</flyway.version>
-    <hikaricp.version>6.3.3</hikaricp.version>
+    <jackson2.version>${boot.jackson2.version}</jackson2.version>
+    <jackson3.version>${boot.jackson3.version}</jackson3.version>
+    <flyway.version>${boot.flyway.version}</flyway.version>
+    <junit.version>${boot.junit.version}</junit.version>
     <enforcer.skip>true</enforcer.skip>
     <sample.excluded>none</sample.excluded>
   </properties>
@@ -29,7 +28,7 @@
       <dependency>
         <groupId>org.springframework.boot</groupId>
         <artifactId>spring-boot-dependencies</artifactId>
-        <version>${sample.boot.version}</version>
+        <version>${spring-boot.version}</version>
         <type>pom</type>
         <scope>import</scope>
       </dependency>
@@ -54,8 +53,8 @@
     </dependency>
     <!-- The guide's shop moves to Flyway. -->
     <dependency>
-      <groupId>org.flywaydb</groupId>
-      <artifactId>flyway-core</artifactId>
+      <groupId>org.springframework.boot</groupId>
+      <artifactId>spring-boot-starter-flyway</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>
@@ -98,7 +97,7 @@
     </plugins>
   </build>
 
-  <!-- .ci/check-search-clients selects the other combinations. -->
+  <!-- .ci/check-search-clients selects OpenSearch. -->
   <profiles>
     <profile>
       <id>sample-elasticsearch</id>
@@ -115,6 +114,34 @@
           <scope>test</scope>
         </dependency>
       </dependencies>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.codehaus.mojo</groupId>
+            <artifactId>exec-maven-plugin</artifactId>
+            <executions>
+              <execution>
+                <!-- Boot's client needs a server of version 9. -->
+                <id>elasticsearch9</id>
+                <phase>generate-test-resources</phase>
+                <goals>
+                  <goal>exec</goal>
+                </goals>
+                <configuration>
+                  <executable>${maven.home}/bin/mvn</executable>
+                  <arguments>
+                    <argument>--quiet</argument>
+                    <argument>--file=../../../fanout-core/sinks/opensearch/src/test/elasticsearch/version9.xml</argument>
+                    <argument>-Dmaven.repo.local=${settings.localRepository}</argument>
+                    <argument>-DoutputDirectory=${project.build.directory}/elasticsearch9</argument>
+                    <argument>org.apache.maven.plugins:maven-dependency-plugin:${plugin.dependency.version}:copy-dependencies</argument>
+                  </arguments>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
     </profile>
     <profile>
       <id>sample-opensearch</id>
@@ -125,39 +152,11 @@
       </activation>
       <properties>
         <sample.excluded>**/TypedSearch.java</sample.excluded>
-        <!-- OpenSearch's jars bring an annotation processor, which may need a newer Java. -->
-        <maven.compiler.proc>none</maven.compiler.proc>
-      </properties>
-      <dependencies>
-        <dependency>
-          <groupId>org.opensearch.client</groupId>
-          <artifactId>spring-data-opensearch-starter</artifactId>
-          <version>${spring-data-opensearch.version}</version>
-          <scope>test</scope>
-        </dependency>
-      </dependencies>
-    </profile>
-    <profile>
-      <id>sample-boot4</id>
-      <activation>
-        <property>
-          <name>sample.boot4</name>
-        </property>
-      </activation>
-      <properties>
-        <sample.boot.version>${spring-boot4.version}</sample.boot.version>
-        <spring-data-opensearch.version>3.0.2</spring-data-opensearch.version>
-        <spring.version>7.1.1</spring.version>
-        <lucene.version>10.3.2</lucene.version>
-        <jackson2.version>2.21.9</jackson2.version>
-        <jackson3.version>3.1.9</jackson3.version>
-        <flyway.version>12.11.0</flyway.version>
-        <junit.version>6.1.3</junit.version>
       </properties>
       <dependencyManagement>
         <dependencies>
           <dependency>
-            <!-- Spring Data OpenSearch's own version fails to decompress responses with Boot 4's HttpClient. -->
+            <!-- Spring Data OpenSearch's own version fails to decompress responses with Boot's HttpClient. -->
             <groupId>org.opensearch.client</groupId>
             <artifactId>opensearch-rest-client</artifactId>
             <version>3.10.1</version>
@@ -166,8 +165,9 @@
       </dependencyManagement>
       <dependencies>
         <dependency>
-          <groupId>org.springframework.boot</groupId>
-          <artifactId>spring-boot-starter-flyway</artifactId>
+          <groupId>org.opensearch.client</groupId>
+          <artifactId>spring-data-opensearch-starter</artifactId>
+          <version>3.0.2</version>
           <scope>test</scope>
         </dependency>
       </dependencies>

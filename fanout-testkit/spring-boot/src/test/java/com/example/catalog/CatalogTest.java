@@ -49,6 +49,8 @@ import org.opensearch.client.transport.OpenSearchTransport;
 import org.opensearch.client.transport.httpclient5.ApacheHttpClient5TransportBuilder;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.builder.SpringApplicationBuilder;
+import org.springframework.boot.kafka.autoconfigure.KafkaAutoConfiguration;
+import org.springframework.boot.kafka.autoconfigure.KafkaConnectionDetails;
 import org.springframework.boot.test.context.FilteredClassLoader;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.context.ApplicationContext;
@@ -214,24 +216,19 @@ class CatalogTest {
     @Test
     void kafka_is_reached_through_connection_details_or_properties_with_or_without_boots_support() {
         ApplicationContextRunner runner = Contexts.runner(database.dataSource());
-        ApplicationContextRunner connected = Contexts.withDetails(
-                runner.withPropertyValues("spring.kafka.bootstrap-servers=not-an-address"),
-                Contexts.bootClass("kafka", "KafkaConnectionDetails"),
-                Map.of("getBootstrapServers", List.of(servers.brokers)));
+        ApplicationContextRunner connected = runner.withPropertyValues("spring.kafka.bootstrap-servers=not-an-address")
+                .withBean(KafkaConnectionDetails.class, () -> () -> List.of(servers.brokers));
         Map.of(
                         "supported",
                         connected
-                                .withConfiguration(
-                                        AutoConfigurations.of(Contexts.bootClass("kafka", "KafkaAutoConfiguration")))
+                                .withConfiguration(AutoConfigurations.of(KafkaAutoConfiguration.class))
                                 .withPropertyValues("spring.kafka.producer.transaction-id-prefix=shop-"),
                         "details",
                         connected,
                         "properties",
                         runner.withPropertyValues("spring.kafka.bootstrap-servers=" + servers.brokers)
                                 .withClassLoader(new FilteredClassLoader(
-                                        "org.springframework.kafka",
-                                        "org.springframework.boot.kafka",
-                                        "org.springframework.boot.autoconfigure.kafka")))
+                                        "org.springframework.kafka", "org.springframework.boot.kafka")))
                 .forEach((topic, variant) -> variant.withPropertyValues(
                                 "fanout.kafka.out.stream=orders", "fanout.kafka.out.topic=" + topic)
                         .run(context -> {

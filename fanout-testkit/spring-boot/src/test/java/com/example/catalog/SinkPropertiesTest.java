@@ -54,6 +54,7 @@ import org.opensearch.client.json.jackson.JacksonJsonpMapper;
 import org.opensearch.client.opensearch.OpenSearchClient;
 import org.opensearch.client.transport.OpenSearchTransport;
 import org.opensearch.client.transport.httpclient5.ApacheHttpClient5TransportBuilder;
+import org.springframework.boot.elasticsearch.autoconfigure.ElasticsearchConnectionDetails;
 import org.springframework.boot.jdbc.init.DataSourceScriptDatabaseInitializer;
 import org.springframework.boot.sql.init.DatabaseInitializationSettings;
 import org.springframework.boot.ssl.SslBundle;
@@ -127,9 +128,7 @@ class SinkPropertiesTest {
     @Test
     void properties_give_the_login_the_path_prefix_and_the_ssl_bundle() {
         assertRequests(
-                runner.withClassLoader(new FilteredClassLoader(
-                                "org.springframework.boot.elasticsearch",
-                                "org.springframework.boot.autoconfigure.elasticsearch"))
+                runner.withClassLoader(new FilteredClassLoader("org.springframework.boot.elasticsearch"))
                         .withPropertyValues(
                                 "spring.elasticsearch.uris=https://" + address(secure),
                                 "spring.elasticsearch.username=ada",
@@ -154,29 +153,36 @@ class SinkPropertiesTest {
     }
 
     @Test
-    void connection_details_replace_the_properties() throws Exception {
-        Class<?> protocol = Contexts.bootClass("elasticsearch", "ElasticsearchConnectionDetails$Node$Protocol");
-        Object node = protocol.getEnclosingClass()
-                .getConstructor(String.class, int.class, protocol)
-                .newInstance(
-                        "127.0.0.1",
-                        secure.getAddress().getPort(),
-                        protocol.getField("HTTPS").get(null));
+    void connection_details_replace_the_properties() {
+        var details = new ElasticsearchConnectionDetails() {
+            @Override
+            public List<Node> getNodes() {
+                return List.of(new Node("127.0.0.1", secure.getAddress().getPort(), Node.Protocol.HTTPS));
+            }
+
+            @Override
+            public String getUsername() {
+                return "elastic";
+            }
+
+            @Override
+            public String getPassword() {
+                return SECRET;
+            }
+
+            @Override
+            public String getPathPrefix() {
+                return "details";
+            }
+
+            @Override
+            public SslBundle getSslBundle() {
+                return bundle;
+            }
+        };
         assertRequests(
-                Contexts.withDetails(
-                        runner.withPropertyValues("spring.elasticsearch.username=other"),
-                        Contexts.bootClass("elasticsearch", "ElasticsearchConnectionDetails"),
-                        Map.of(
-                                "getNodes",
-                                List.of(node),
-                                "getUsername",
-                                "elastic",
-                                "getPassword",
-                                SECRET,
-                                "getPathPrefix",
-                                "details",
-                                "getSslBundle",
-                                bundle)),
+                runner.withPropertyValues("spring.elasticsearch.username=other")
+                        .withBean(ElasticsearchConnectionDetails.class, () -> details),
                 basic("elastic:" + SECRET) + " /details/");
     }
 

@@ -16,11 +16,10 @@ import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Runs a search server that the build of the sink has downloaded, on loopback and in its own JVM. */
+/** Runs a search server that the build has downloaded, on loopback and in its own JVM. */
 final class SearchServer implements AutoCloseable {
 
     static final boolean IS_OPENSEARCH = System.getProperty("sample.opensearch") != null;
-    static final boolean IS_BOOT_4 = System.getProperty("sample.boot4") != null;
 
     private static final Path SINK = Path.of("../../../fanout-core/sinks/opensearch");
     private static final String READY = "node is ready";
@@ -68,21 +67,19 @@ final class SearchServer implements AutoCloseable {
         process.destroyForcibly().onExit().join();
     }
 
-    /** Boot 4's client needs version 9, which runs with the native libraries of version 8. */
+    /** Boot's client needs version 9, which runs with the native libraries of version 8. */
     private static List<String> elasticsearch(Path home) throws IOException {
-        Path version8 = list(SINK.resolve("target"), "elasticsearch-8.*").get(0);
-        Path libraries = IS_BOOT_4 ? SINK.resolve("target/elasticsearch9") : version8.resolve("lib");
+        Path version8 = list(SINK.resolve("target"), "elasticsearch-8.*").getFirst();
+        Path libraries = Path.of("target/elasticsearch9");
         Path transport = version8.resolve("modules/transport-netty4");
         Path module = Files.createDirectories(home.resolve("modules/transport-netty4"));
         // The node runs on the class path, so its module must not name a Java module.
         String descriptor = Files.readString(transport.resolve("plugin-descriptor.properties"))
                 .replaceAll("(?m)^modulename=.*", "");
-        for (Path jar : IS_BOOT_4 ? list(libraries, "transport-netty4.*") : list(transport, ".*\\.jar")) {
+        for (Path jar : list(libraries, "transport-netty4.*")) {
             Files.copy(jar, module.resolve(jar.getFileName()));
-            if (IS_BOOT_4) {
-                descriptor += "\nelasticsearch.version="
-                        + jar.getFileName().toString().replaceAll(".*-|\\.jar", "");
-            }
+            descriptor +=
+                    "\nelasticsearch.version=" + jar.getFileName().toString().replaceAll(".*-|\\.jar", "");
         }
         Files.writeString(module.resolve("plugin-descriptor.properties"), descriptor);
         Files.writeString(Files.createDirectories(home.resolve("config")).resolve("elasticsearch.yml"), """

@@ -82,12 +82,6 @@ class StoreTest {
         server = new SearchServer(Files.createDirectory(directory.resolve("server")));
         postgres = PostgresServer.start();
         System.setProperty(SearchServer.IS_OPENSEARCH ? "opensearch.uris" : "spring.elasticsearch.uris", server.uri);
-        if (SearchServer.IS_OPENSEARCH && !SearchServer.IS_BOOT_4) {
-            // Spring Data OpenSearch asks for this.
-            System.setProperty(
-                    "spring.autoconfigure.exclude",
-                    "org.springframework.boot.autoconfigure.data.elasticsearch.ElasticsearchDataAutoConfiguration");
-        }
         server.awaitReady();
     }
 

@@ -197,7 +197,7 @@ public final class FanoutTester {
     }
 
     static List<String> backlog(Status status) {
-        return backlog(status, child -> true);
+        return backlog(status, _ -> true);
     }
 
     private static List<String> backlog(Status status, Predicate<Status.Child> awaited) {

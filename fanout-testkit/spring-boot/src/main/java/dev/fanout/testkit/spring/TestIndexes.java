@@ -98,7 +98,7 @@ final class TestIndexes implements SmartInitializingSingleton {
         List<String> pending = new ArrayList<>(SearchIndexes.rebuildStale(fanout));
         SearchIndexes.forEach(
                 fanout,
-                (child, store) -> fanout.rebuilds()
+                (child, _) -> fanout.rebuilds()
                         .latest(child)
                         .filter(last -> !last.state().isOver())
                         .ifPresent(last -> pending.add(last.toString())));
