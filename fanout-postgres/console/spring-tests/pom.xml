@@ -14,7 +14,9 @@
   <description>Not published: runs the console's browser tests in Spring Boot, behind Spring Security.</description>
 
   <properties>
-    <!-- Boot's own dependencies do not converge. -->
+    <!-- Boot's versions replace the parent's. Boot's own dependencies do not converge. -->
+    <jackson2.version>${boot.jackson2.version}</jackson2.version>
+    <jackson3.version>${boot.jackson3.version}</jackson3.version>
     <enforcer.skip>true</enforcer.skip>
   </properties>
 
@@ -41,7 +43,7 @@
     </dependency>
     <dependency>
       <groupId>org.springframework.boot</groupId>
-      <artifactId>spring-boot-starter-web</artifactId>
+      <artifactId>spring-boot-starter-webmvc</artifactId>
       <version>${spring-boot.version}</version>
       <scope>test</scope>
     </dependency>

@@ -17,7 +17,6 @@ shop:
 spring:
   application.name: shop
   jpa.open-in-view: false
-  mustache.check-template-location: false # the console brings JMustache; the shop has no templates
   sql.init.mode: always
 
 management.endpoints.web.exposure.include: health,fanout

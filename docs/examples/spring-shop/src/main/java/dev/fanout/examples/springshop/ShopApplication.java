@@ -13,7 +13,7 @@ public class ShopApplication {
      *
      * @param args Spring Boot's command-line arguments
      */
-    public static void main(String[] args) {
+    static void main(String[] args) {
         SpringApplication.run(ShopApplication.class, args);
     }
 }

@@ -4,7 +4,6 @@ package dev.fanout.examples.springshop;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import dev.fanout.Fanout;
 import dev.fanout.Rebuild;
 import dev.fanout.examples.springshop.CustomerSummaries.Summary;
@@ -32,14 +31,16 @@ import org.junit.jupiter.api.Timeout;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.test.context.SpringBootTest;
 import org.springframework.boot.test.context.SpringBootTest.WebEnvironment;
-import org.springframework.boot.test.web.client.TestRestTemplate;
+import org.springframework.boot.test.web.server.LocalServerPort;
 import org.springframework.http.HttpStatus;
 import org.springframework.http.HttpStatusCode;
-import org.springframework.http.RequestEntity;
+import org.springframework.http.MediaType;
 import org.springframework.http.ResponseEntity;
 import org.springframework.util.LinkedMultiValueMap;
 import org.springframework.util.MultiValueMap;
+import org.springframework.web.client.RestClient;
 import org.springframework.web.util.HtmlUtils;
+import tools.jackson.databind.JsonNode;
 
 @Tag("long")
 @AutoConfigureFanout
@@ -51,11 +52,16 @@ import org.springframework.web.util.HtmlUtils;
         })
 class ShopTest {
 
-    @Autowired
-    TestRestTemplate http;
+    private final String address;
+    private final RestClient http;
 
     @Autowired
     FanoutTester fanout;
+
+    ShopTest(@LocalServerPort int port) {
+        address = "http://127.0.0.1:" + port;
+        http = RestClient.create(address);
+    }
 
     @Test
     void the_read_model_counts_each_order_and_payment_once() {
@@ -66,8 +72,7 @@ class ShopTest {
 
         fanout.awaitCaughtUp();
 
-        assertThat(http.getForObject("/customers/ada", Summary.class))
-                .isEqualTo(new Summary("ada", 2, new BigDecimal("8.25")));
+        assertThat(get("/customers/ada", Summary.class)).isEqualTo(new Summary("ada", 2, new BigDecimal("8.25")));
     }
 
     @Test
@@ -77,9 +82,8 @@ class ShopTest {
 
         fanout.awaitCaughtUp();
 
-        assertThat(http.getForObject("/search?q=KETTLE copper", Hit[].class))
-                .containsExactly(new Hit(kettle, "Large copper kettle"));
-        assertThat(http.getForObject("/search?q=", Hit[].class)).isEmpty();
+        assertThat(get("/search?q=KETTLE copper", Hit[].class)).containsExactly(new Hit(kettle, "Large copper kettle"));
+        assertThat(get("/search?q=", Hit[].class)).isEmpty();
     }
 
     @Test
@@ -89,14 +93,14 @@ class ShopTest {
 
         for (String child : List.of("customer-summaries", "order-search")) {
             engine.rebuilds().start(child);
-            assertThat(engine.rebuilds().await(child, Duration.ofSeconds(60), progress -> {}))
+            assertThat(engine.rebuilds().await(child, Duration.ofSeconds(60), _ -> {}))
                     .map(Rebuild::state)
                     .contains(Rebuild.State.DONE);
         }
 
-        assertThat(http.getForObject("/customers/barbara", Summary.class))
+        assertThat(get("/customers/barbara", Summary.class))
                 .isEqualTo(new Summary("barbara", 1, new BigDecimal("12.00")));
-        assertThat(http.getForObject("/search?q=vase", Hit[].class)).containsExactly(new Hit(vase, "Vase"));
+        assertThat(get("/search?q=vase", Hit[].class)).containsExactly(new Hit(vase, "Vase"));
     }
 
     @Test
@@ -106,21 +110,21 @@ class ShopTest {
 
         fanout.advanceTime(Duration.ofHours(24));
 
-        assertThat(http.getForObject("/reminders", Reminder[].class))
+        assertThat(get("/reminders", Reminder[].class))
                 .filteredOn(reminder -> reminder.customer().equals("alan"))
                 .containsExactly(new Reminder(unpaid, "alan"));
-        assertThat(http.getForObject("/customers/alan", Summary.class).unpaid()).isEqualByComparingTo("4");
+        assertThat(get("/customers/alan", Summary.class).unpaid()).isEqualByComparingTo("4");
 
         fanout.advanceTime(Duration.ofDays(2));
 
-        assertThat(http.getForObject("/customers/alan", Summary.class).unpaid()).isZero();
+        assertThat(get("/customers/alan", Summary.class).unpaid()).isZero();
         assertThat(pay(unpaid)).isEqualTo(HttpStatus.CONFLICT);
     }
 
     @Test
     @Timeout(120)
     void the_live_feed_resumes_after_a_disconnect_and_announces_a_gap() throws Exception {
-        assertThat(http.getForObject("/", String.class)).contains("EventSource");
+        assertThat(get("/", String.class)).contains("EventSource");
         String token;
         try (Stream<String> lines = feed("")) {
             Iterator<String> feed = lines.iterator();
@@ -144,15 +148,14 @@ class ShopTest {
     void an_order_above_the_credit_limit_is_parked_until_the_console_requeues_it() {
         long samovar = place("edsger", "Samovar", "1800.00");
         await().atMost(Duration.ofSeconds(30))
-                .untilAsserted(() ->
-                        assertThat(http.getForObject("/fanout", String.class)).contains("exceeds the credit limit"));
-        assertThat(http.getForObject("/invoices", Invoice[].class)).noneMatch(invoice -> invoice.orderId() == samovar);
+                .untilAsserted(() -> assertThat(get("/fanout", String.class)).contains("exceeds the credit limit"));
+        assertThat(get("/invoices", Invoice[].class)).noneMatch(invoice -> invoice.orderId() == samovar);
 
-        http.put("/customers/edsger/credit-limit?amount=5000", null);
+        http.put().uri("/customers/edsger/credit-limit?amount=5000").retrieve().toBodilessEntity();
         submit("/fanout/child?name=invoices", "requeue[^\"]*id=" + samovar);
 
         await().atMost(Duration.ofSeconds(30))
-                .untilAsserted(() -> assertThat(http.getForObject("/invoices", Invoice[].class))
+                .untilAsserted(() -> assertThat(get("/invoices", Invoice[].class))
                         .contains(new Invoice(samovar, new BigDecimal("1800.00"))));
     }
 
@@ -165,15 +168,15 @@ class ShopTest {
     void actuator_reports_fanout() {
         fanout.awaitCaughtUp();
 
-        JsonNode health = http.getForObject("/actuator/health", JsonNode.class);
-        assertThat(health.at("/components/fanout/status").asText()).isEqualTo("UP");
-        assertThat(http.getForObject("/actuator/fanout", String.class))
+        JsonNode health = get("/actuator/health", JsonNode.class);
+        assertThat(health.at("/components/fanout/status").asString()).isEqualTo("UP");
+        assertThat(get("/actuator/fanout", String.class))
                 .contains("customer-summaries", "order-search", "payment-reminders");
     }
 
     /** Submits the page's first form whose address matches the pattern, as a browser would. */
     private void submit(String page, String action) {
-        ResponseEntity<String> shown = http.getForEntity(page, String.class);
+        ResponseEntity<String> shown = http.get().uri(page).retrieve().toEntity(String.class);
         MatchResult form = Pattern.compile("(?s)<form[^>]* action=\"([^\"]*" + action + "[^\"]*)\".*?</form>")
                 .matcher(shown.getBody())
                 .results()
@@ -184,15 +187,17 @@ class ShopTest {
                 .matcher(form.group())
                 .results()
                 .forEach(field -> fields.add(field.group(1), HtmlUtils.htmlUnescape(field.group(2))));
-        RequestEntity<?> request = RequestEntity.post(URI.create(HtmlUtils.htmlUnescape(form.group(1))))
+        HttpStatusCode status = http.post()
+                .uri(URI.create(address + HtmlUtils.htmlUnescape(form.group(1))))
                 .header("Cookie", shown.getHeaders().getFirst("Set-Cookie").split(";", 2)[0])
-                .body(fields);
-        assertThat(http.exchange(request, String.class).getStatusCode().isError())
-                .isFalse();
+                .contentType(MediaType.APPLICATION_FORM_URLENCODED)
+                .body(fields)
+                .exchange((_, response) -> response.getStatusCode());
+        assertThat(status.isError()).as("status %s", status).isFalse();
     }
 
     private Stream<String> feed(String lastEventId) throws IOException, InterruptedException {
-        HttpRequest request = HttpRequest.newBuilder(URI.create(http.getRootUri() + "/orders/events"))
+        HttpRequest request = HttpRequest.newBuilder(URI.create(address + "/orders/events"))
                 .header("Last-Event-ID", lastEventId)
                 .build();
         return HttpClient.newHttpClient().send(request, BodyHandlers.ofLines()).body();
@@ -208,13 +213,20 @@ class ShopTest {
     }
 
     private long place(String customer, String product, String total) {
-        return http.postForObject("/orders", new NewOrder(customer, product, new BigDecimal(total)), JsonNode.class)
+        return http.post()
+                .uri("/orders")
+                .body(new NewOrder(customer, product, new BigDecimal(total)))
+                .retrieve()
+                .body(JsonNode.class)
                 .required("orderId")
                 .asLong();
     }
 
     private HttpStatusCode pay(long orderId) {
-        return http.postForEntity("/orders/{id}/payment", null, Void.class, orderId)
-                .getStatusCode();
+        return http.post().uri("/orders/{id}/payment", orderId).exchange((_, response) -> response.getStatusCode());
+    }
+
+    private <T> T get(String path, Class<T> type) {
+        return http.get().uri(path).retrieve().body(type);
     }
 }

@@ -12,8 +12,8 @@ import org.springframework.context.ConfigurableApplicationContext;
 /** Mounts the console in Tomcat, under a context path and behind Spring Security's form login and CSRF protection. */
 final class SpringMount implements Mount {
 
-    private static final String NEEDED =
-            "FanoutConsole|ServletWebServerFactory|DispatcherServlet|WebMvc|Security|SecurityFilter|UserDetailsService";
+    private static final String NEEDED = "FanoutConsole|TomcatServletWebServer|DispatcherServlet|WebMvc"
+            + "|Security|ServletWebSecurity|SecurityFilter|UserDetailsService";
 
     private final ConfigurableApplicationContext context;
 

@@ -61,7 +61,7 @@ public final class DemoLauncher {
      * @param args Spring Boot's command-line arguments
      * @throws IOException if the index directory cannot be created
      */
-    public static void main(String[] args) throws IOException {
+    static void main(String[] args) throws IOException {
         // Spring Boot runs its shutdown handlers after it has closed the application context.
         Path index = Files.createTempDirectory("spring-shop-index");
         SpringApplication.getShutdownHandlers().add(() -> FileSystemUtils.deleteRecursively(index.toFile()));
@@ -75,7 +75,7 @@ public final class DemoLauncher {
         String jdbcUrl = started.getRequiredProperty("spring.datasource.url");
         String database = jdbcUrl + (jdbcUrl.contains("?") ? "&" : "?") + "user="
                 + started.getRequiredProperty("spring.datasource.username");
-        System.out.println(INSTRUCTIONS.replace("URL/", address + "/").replace("DATABASE_ADDRESS", database));
+        IO.println(INSTRUCTIONS.replace("URL/", address + "/").replace("DATABASE_ADDRESS", database));
     }
 
     private static EmbeddedPostgres startPostgres() {
