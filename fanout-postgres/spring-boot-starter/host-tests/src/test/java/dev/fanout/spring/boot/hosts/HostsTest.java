@@ -18,13 +18,16 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Runs the fat jars that the projects in {@code src/it} build, each on a database that already has tables. */
 @FanoutTest
 @Tag("long")
 class HostsTest {
+
+    // The projects in src/it, by their line of Spring Boot.
+    private static final String OLDEST = "oldest";
+    private static final String LATEST = "latest";
 
     private static final String BASELINE = "--spring.flyway.baseline-on-migrate=true";
     private static final String FROM_ZERO = "--spring.flyway.baseline-version=0";
@@ -47,16 +50,15 @@ class HostsTest {
         database.execute("create table order_view (id text)");
     }
 
-    @ParameterizedTest
-    @CsvSource({"boot3, true", "boot4, false"})
-    void the_starter_runs_no_flyway_and_adds_jackson_2_only_to_boot_3(String boot, boolean jackson2) throws Exception {
-        assertThat(deliver(boot, "starter")).contains("jackson2=" + jackson2);
+    @Test
+    void the_starter_runs_no_flyway_and_adds_no_jackson_2() throws Exception {
+        assertThat(deliver(LATEST, "starter")).contains("jackson2=false");
 
         assertThat(otherTables()).isEmpty();
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"boot3", "boot4"})
+    @ValueSource(strings = {OLDEST, LATEST})
     void the_applications_flyway_runs_its_own_migrations(String boot) throws Exception {
         deliver(boot, "starter-flyway", BASELINE, FROM_ZERO);
 
@@ -64,46 +66,43 @@ class HostsTest {
     }
 
     /** In this mode the store only validates, so the delivery shows that Flyway has created the schema. */
-    @Test
-    void the_flyway_of_boot_4_migrates_the_schema() throws Exception {
-        deliver("boot4", "starter-flyway", BASELINE, FROM_ZERO, "--fanout.migration=flyway");
+    @ParameterizedTest
+    @ValueSource(strings = {OLDEST, LATEST})
+    void the_applications_flyway_migrates_the_schema(String boot) throws Exception {
+        deliver(boot, "starter-flyway", BASELINE, FROM_ZERO, "--fanout.migration=flyway");
     }
 
     @Test
     void the_applications_flyway_keeps_its_custom_location() throws Exception {
-        deliver("boot3", "starter-flyway", BASELINE, FROM_ZERO, "--spring.flyway.locations=classpath:db/custom");
+        deliver(LATEST, "starter-flyway", BASELINE, FROM_ZERO, "--spring.flyway.locations=classpath:db/custom");
 
         assertThat(otherTables()).containsExactly("custom_location", "flyway_schema_history");
     }
 
-    /** These applications get no Flyway through fanout. */
-    @ParameterizedTest
-    @CsvSource({
-        "boot3, library, --spring.flyway.locations=classpath:db/custom",
-        "boot4, starter, --fanout.migration=flyway"
-    })
-    void an_application_that_needs_flyway_is_refused_without_it(String boot, String host, String argument) {
-        assertThatThrownBy(() -> deliver(boot, host, argument))
+    /** The application gets no Flyway through fanout. */
+    @Test
+    void an_application_that_needs_flyway_is_refused_without_it() {
+        assertThatThrownBy(() -> deliver(LATEST, "starter", "--fanout.migration=flyway"))
                 .hasMessageContaining("add org.flywaydb:flyway-core and org.flywaydb:flyway-database-postgresql");
     }
 
     @Test
     void the_applications_liquibase_runs_alone() throws Exception {
-        deliver("boot3", "starter-liquibase");
+        deliver(LATEST, "starter-liquibase");
 
         assertThat(otherTables()).containsExactly("by_liquibase", "databasechangelog", "databasechangeloglock");
     }
 
     @Test
-    void the_library_alone_delivers_on_boot_3_without_the_applications_own_jackson_or_flyway() throws Exception {
-        deliver("boot3", "library", "--spring.sql.init.mode=always");
+    void the_library_alone_delivers_without_the_applications_own_jackson_or_flyway() throws Exception {
+        deliver(LATEST, "library", "--spring.sql.init.mode=always");
 
         assertThat(otherTables()).containsExactly("by_script");
     }
 
     @Test
-    void boot_4_keeps_its_jackson_2_converter_and_its_pool() throws Exception {
-        assertThat(deliver("boot4", "library-jackson2"))
+    void boot_keeps_its_jackson_2_converter_and_its_pool() throws Exception {
+        assertThat(deliver(LATEST, "library-jackson2"))
                 .contains("pool=org.apache.tomcat.jdbc.pool.DataSource", "MappingJackson2HttpMessageConverter")
                 .doesNotContain("JacksonJsonHttpMessageConverter");
     }

@@ -6,12 +6,16 @@
   <parent>
     <groupId>org.springframework.boot</groupId>
     <artifactId>spring-boot-starter-parent</artifactId>
-    <version>@spring-boot4.version@</version>
+    <version>@spring-boot.version@</version>
     <relativePath/>
   </parent>
   <groupId>com.example</groupId>
-  <artifactId>boot4</artifactId>
+  <artifactId>latest</artifactId>
   <version>1</version>
+
+  <properties>
+    <java.version>@maven.compiler.release@</java.version>
+  </properties>
 
   <build>
     <!-- Each profile is one application, built by one line of invoker.properties. -->
@@ -76,6 +80,42 @@
         <dependency>
           <groupId>org.flywaydb</groupId>
           <artifactId>flyway-database-postgresql</artifactId>
+        </dependency>
+      </dependencies>
+    </profile>
+    <profile>
+      <id>starter-liquibase</id>
+      <properties>
+        <host>starter-liquibase</host>
+        <sources>starter-host</sources>
+      </properties>
+      <dependencies>
+        <dependency>
+          <groupId>dev.fanout</groupId>
+          <artifactId>fanout-spring-boot-starter</artifactId>
+          <version>@project.version@</version>
+        </dependency>
+        <dependency>
+          <groupId>org.springframework.boot</groupId>
+          <artifactId>spring-boot-starter-liquibase</artifactId>
+        </dependency>
+      </dependencies>
+    </profile>
+    <profile>
+      <id>library</id>
+      <properties>
+        <host>library</host>
+        <sources>library-host</sources>
+      </properties>
+      <dependencies>
+        <dependency>
+          <groupId>dev.fanout</groupId>
+          <artifactId>fanout-postgres</artifactId>
+          <version>@project.version@</version>
+        </dependency>
+        <dependency>
+          <groupId>org.springframework.boot</groupId>
+          <artifactId>spring-boot-starter-jdbc</artifactId>
         </dependency>
       </dependencies>
     </profile>
