@@ -11,16 +11,15 @@
   </parent>
   <artifactId>fanout-docs-tutorial</artifactId>
   <name>fanout-docs-tutorial</name>
-  <description>Not published: the shop of the guide's tutorial and the recipes that add to it, on Spring Boot 4. Only the profile long builds it.</description>
+  <description>Not published: the shop of the guide's tutorial and the recipes that add to it. Only the profile long builds it.</description>
 
   <properties>
     <!-- ShopTest's cached context starts threads, which TutorialTest's leak check would report. -->
     <reuseForks>false</reuseForks>
-    <!-- Boot 4's versions replace the parent's. Boot's own dependencies do not converge. -->
-    <spring.version>7.1.1</spring.version>
-    <jackson2.version>2.21.9</jackson2.version>
-    <jackson3.version>3.1.9</jackson3.version>
-    <junit.version>6.1.3</junit.version>
+    <!-- Boot's versions replace the parent's. Boot's own dependencies do not converge. -->
+    <jackson2.version>${boot.jackson2.version}</jackson2.version>
+    <jackson3.version>${boot.jackson3.version}</jackson3.version>
+    <junit.version>${boot.junit.version}</junit.version>
     <enforcer.skip>true</enforcer.skip>
     <aws-sdk.version>2.61.10</aws-sdk.version>
     <!-- ShopTest is shown in the tutorial, so it has no tag. -->
@@ -33,7 +32,7 @@
       <dependency>
         <groupId>org.springframework.boot</groupId>
         <artifactId>spring-boot-dependencies</artifactId>
-        <version>${spring-boot4.version}</version>
+        <version>${spring-boot.version}</version>
         <type>pom</type>
         <scope>import</scope>
       </dependency>

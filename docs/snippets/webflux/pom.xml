@@ -11,14 +11,13 @@
   </parent>
   <artifactId>fanout-docs-webflux</artifactId>
   <name>fanout-docs-webflux</name>
-  <description>Not published: the recipe for WebFlux, on Spring Boot 4. R2DBC on the class path turns off Boot's DataSource, so it has its own module. Only the profile long builds it.</description>
+  <description>Not published: the recipe for WebFlux. R2DBC on the class path turns off Boot's DataSource, so it has its own module. Only the profile long builds it.</description>
 
   <properties>
-    <!-- Boot 4's versions replace the parent's. Boot's own dependencies do not converge. -->
-    <spring.version>7.1.1</spring.version>
-    <jackson2.version>2.21.9</jackson2.version>
-    <jackson3.version>3.1.9</jackson3.version>
-    <junit.version>6.1.3</junit.version>
+    <!-- Boot's versions replace the parent's. Boot's own dependencies do not converge. -->
+    <jackson2.version>${boot.jackson2.version}</jackson2.version>
+    <jackson3.version>${boot.jackson3.version}</jackson3.version>
+    <junit.version>${boot.junit.version}</junit.version>
     <enforcer.skip>true</enforcer.skip>
   </properties>
 
@@ -27,7 +26,7 @@
       <dependency>
         <groupId>org.springframework.boot</groupId>
         <artifactId>spring-boot-dependencies</artifactId>
-        <version>${spring-boot4.version}</version>
+        <version>${spring-boot.version}</version>
         <type>pom</type>
         <scope>import</scope>
       </dependency>

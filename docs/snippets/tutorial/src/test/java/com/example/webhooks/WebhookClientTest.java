@@ -104,7 +104,6 @@ class WebhookClientTest {
     }
 
     @Test
-    @Tag("java17")
     void the_deadline_covers_the_tls_handshake() throws IOException {
         try (ServerSocket silent = new ServerSocket(0, 1, Loopback.ADDRESS)) {
             assertThatThrownBy(() -> post(client, Loopback.url(silent.getLocalPort(), "acme")))

@@ -272,7 +272,6 @@ class WebhooksRecipeTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"Content-Length: 2", "Transfer-Encoding: chunked"})
-    @Tag("java17")
     void a_204_that_announces_a_body_is_sent_once(String header) throws IOException {
         String tenant = newTenant();
         try (StallingServer server = new StallingServer("HTTP/1.1 204 No Content\r\n" + header)) {
