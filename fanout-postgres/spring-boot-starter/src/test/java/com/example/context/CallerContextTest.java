@@ -148,7 +148,7 @@ class CallerContextTest {
     }
 
     private static void note(String where, String what) {
-        seen.computeIfAbsent(where, unused -> ConcurrentHashMap.newKeySet()).add(what);
+        seen.computeIfAbsent(where, _ -> ConcurrentHashMap.newKeySet()).add(what);
     }
 
     private static String current() {

@@ -257,7 +257,7 @@ class CachedContextsTest {
             method(() -> {
                 Fanout<?> fanout = context().getBean(Fanout.class);
                 List<String> ids = IntStream.range(0, EVENTS)
-                        .mapToObj(unused -> UUID.randomUUID().toString())
+                        .mapToObj(_ -> UUID.randomUUID().toString())
                         .toList();
                 append(fanout, ids);
                 await().atMost(Duration.ofSeconds(30)).untilAsserted(() -> {

@@ -133,6 +133,7 @@ class ClientFailuresTest {
         return FailureKind.of(Objects.requireNonNull(catchThrowable(call), "the call succeeded"));
     }
 
+    @SuppressWarnings("removal") // Applications still use RestTemplate.
     private List<ThrowingCallable> springClients() {
         return List.of(
                 () -> new RestTemplate().getForObject(uri, String.class),

@@ -200,7 +200,7 @@ class InterceptorTest {
 
     private FanoutInterceptor observations() {
         ObservationRegistry registry = ObservationRegistry.create();
-        registry.observationConfig().observationHandler(new DefaultMeterObservationHandler(meters));
+        registry.observationConfig().observationHandler(DefaultMeterObservationHandler.builder(meters).build());
         return new ObservationInterceptor(registry);
     }
 

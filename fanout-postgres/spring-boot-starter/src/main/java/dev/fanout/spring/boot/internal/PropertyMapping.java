@@ -59,7 +59,7 @@ public final class PropertyMapping {
     private static void declare(String name, FanoutProperties.Stream from, FanoutBuilder<?> builder) {
         StreamSpec spec = stream(name, from);
         if (from.including().isEmpty() || !spec.equals(StreamSpec.named(name))) {
-            builder.stream(name, unused -> spec);
+            builder.stream(name, _ -> spec);
         }
         EngineAccess.of(builder)
                 .beforeBuild((streams, stored) -> streams.put(

@@ -195,7 +195,7 @@ class ListHandlerKillTest {
         for (int i = 0; i < 300; i++) {
             String id = "p" + random.nextInt(PURCHASES);
             PurchaseEvent event = random.nextBoolean() ? new Placed(id) : new Shipped(id);
-            List<String> notes = model.computeIfAbsent(id, unused -> new ArrayList<>());
+            List<String> notes = model.computeIfAbsent(id, _ -> new ArrayList<>());
             notes.add(note(event, notes.size() + 1));
             events.add(event);
         }
@@ -210,7 +210,7 @@ class ListHandlerKillTest {
         Map<String, List<String>> rows = new TreeMap<>();
         for (String row : database.column("select purchase || ':' || note from journal_entry order by no")) {
             String[] fields = row.split(":", 2);
-            rows.computeIfAbsent(fields[0], unused -> new ArrayList<>()).add(fields[1]);
+            rows.computeIfAbsent(fields[0], _ -> new ArrayList<>()).add(fields[1]);
         }
         return rows;
     }

@@ -87,7 +87,7 @@ final class Workload {
 
     /** Starts one request for every four events, while the handler holds its locks. */
     void startRequest(int event, Runnable work) {
-        var unused = requests.computeIfAbsent(
+        var _ = requests.computeIfAbsent(
                 event / 4,
                 key -> CompletableFuture.runAsync(
                         () -> within(Propagation.REQUIRED, work), task -> new Thread(task).start()));

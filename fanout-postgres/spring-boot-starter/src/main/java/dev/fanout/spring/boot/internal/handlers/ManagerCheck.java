@@ -26,7 +26,7 @@ final class ManagerCheck {
         transactions.forEach(MethodTransaction::refuseReactiveManager);
         if (isTransactional
                 && transactions.stream().allMatch(one -> one.manager().allExist())) {
-            boolean unused = usesAnotherManager();
+            boolean _ = usesAnotherManager();
         }
     }
 

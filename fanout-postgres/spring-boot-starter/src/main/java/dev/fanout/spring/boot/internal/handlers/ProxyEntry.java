@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.spring.boot.internal.handlers;
 
+import java.util.Optional;
 import dev.fanout.internal.bridge.HandlerEntry;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.aopalliance.intercept.MethodInterceptor;
@@ -33,7 +34,7 @@ final class ProxyEntry {
         }
         entered.set(true);
         // The target of a scoped proxy can be a proxy too.
-        return call(invocation.getThis(), invocation::proceed);
+        return call(invocation.getThis(), () -> Optional.ofNullable(invocation.proceed())).orElse(null);
     };
 
     /** A call of one of the bean's methods. */

@@ -76,7 +76,7 @@ public final class CachedContexts {
         Stream.concat(Stream.of(context), inUse.stream()).forEach(each -> idle.removeAll(withParents(each)));
         for (ConfigurableApplicationContext each : idle) {
             boolean reachable = outer.stream().anyMatch(one -> withParents(one).contains(each));
-            PAUSED.computeIfAbsent(each, unused -> new ArrayList<>())
+            PAUSED.computeIfAbsent(each, _ -> new ArrayList<>())
                     .addAll(stop(each, bean -> !reachable || competes(bean)));
         }
         withParents(context).forEach(CachedContexts::resume);

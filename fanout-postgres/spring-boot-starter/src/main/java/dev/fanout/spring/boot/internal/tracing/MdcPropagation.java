@@ -18,7 +18,7 @@ public record MdcPropagation(List<String> keys) implements FanoutInterceptor {
     @Override
     public Scope beforeAppend(List<Append> batch) {
         Map<String, String> headers = new HashMap<>();
-        keys.forEach(key -> headers.compute(PREFIX + key, (name, unused) -> MDC.get(key)));
+        keys.forEach(key -> headers.compute(PREFIX + key, (name, _) -> MDC.get(key)));
         return new Scope() {
             @Override
             public Map<String, String> headers(Append append) {

@@ -62,7 +62,7 @@ class BaseClassParameterTest {
     }
 
     private static void add(String method, Object payload) {
-        RECEIVED.computeIfAbsent(method, unused -> new CopyOnWriteArrayList<>()).add(payload.getClass());
+        RECEIVED.computeIfAbsent(method, _ -> new CopyOnWriteArrayList<>()).add(payload.getClass());
     }
 
     @AutoConfigurationPackage(basePackageClasses = Payments.class)

@@ -126,7 +126,7 @@ class DeclaredHandlerPropertyTest {
             case 0, 1, 2 -> {
                 List<Class<?>> release =
                         new ArrayList<>(List.of(Confirm.class, Greet.class, Audit.class, Ledger.class));
-                release.removeIf(unused -> random.nextBoolean());
+                release.removeIf(_ -> random.nextBoolean());
                 release.add(random.nextBoolean() ? OrderMail.class : WiderMail.class);
                 deploy(release);
             }

@@ -288,7 +288,7 @@ class HangingJobShutdownTest {
             runner().withBean(Fanout.class, () -> fanout, bean -> bean.setDestroyMethodName(""))
                     .run(context -> startCalls(context, 1));
 
-            CompletableFuture<Void> unused = calls.mayFinish.completeOnTimeout(null, 4, TimeUnit.SECONDS);
+            CompletableFuture<Void> _ = calls.mayFinish.completeOnTimeout(null, 4, TimeUnit.SECONDS);
         }
 
         assertThat(calls.interrupted).isEmpty();

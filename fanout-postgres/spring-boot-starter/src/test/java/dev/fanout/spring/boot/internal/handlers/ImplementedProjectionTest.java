@@ -155,7 +155,7 @@ class ImplementedProjectionTest {
 
         @Override
         public Index open(int generation) {
-            return generation == 0 ? this : generations.computeIfAbsent(generation, unused -> new Index());
+            return generation == 0 ? this : generations.computeIfAbsent(generation, _ -> new Index());
         }
 
         @Override

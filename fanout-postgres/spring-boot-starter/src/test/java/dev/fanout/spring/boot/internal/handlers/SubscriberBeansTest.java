@@ -120,7 +120,7 @@ class SubscriberBeansTest {
         RuntimeHints hints = new RuntimeHints();
         new HandlerHints()
                 .registerReflectionHints(hints.reflection(), Typed.class.getDeclaredMethod("placed", Placed.class));
-        assertThat(RuntimeHintsPredicates.reflection().onMethod(Typed.class, "missed"))
+        assertThat(RuntimeHintsPredicates.reflection().onMethodInvocation(Typed.class, "missed"))
                 .accepts(hints);
     }
 }
