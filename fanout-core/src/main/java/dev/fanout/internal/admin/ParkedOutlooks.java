@@ -38,7 +38,7 @@ record ParkedOutlooks(AttemptLimit limit, @Nullable List<Duration> schedule, boo
                 store.parked().now());
     }
 
-    /** Parses the setting that {@code ChildSettings} stores. Nodes of 0.12 store none. */
+    /** Parses the setting that {@code ChildSettings} stores. A child that no node has run since release 0.12 has none. */
     private static @Nullable List<Duration> schedule(@Nullable String millis) {
         return millis == null
                 ? null

@@ -26,7 +26,7 @@ import java.util.stream.IntStream;
  *
  * <p>A position is the stream's number followed by the next position in each partition, separated by dots. Partitions
  * that a later repartition adds start at 0. The incarnation and the latest publication time of the passed records, in
- * microseconds, follow after underscores; positions of the previous release lack them. A record that precedes the position
+ * microseconds, follow after underscores; positions that older releases returned lack them. A record that precedes the position
  * and was published after that time has replaced one that a server crash lost.
  */
 final class TailReader {
@@ -37,7 +37,7 @@ final class TailReader {
 
     private static final Pattern SUFFIX = Pattern.compile("_([0-9]{1,5})_([0-9]{1,18})$");
 
-    /** Stands for the publication time of a position of the previous release. */
+    /** Stands for the publication time of a position that lacks it. */
     private static final long UNKNOWN = Long.MAX_VALUE;
 
     private final Engine<?> engine;

@@ -59,7 +59,7 @@ public final class TimerScheduler<T> {
 
     /**
      * Records the calling handler, and returns whether it is handling a replay. A replayed call is recorded too, because the
-     * first deliveries may all have been rolled back, or have run on a node of release 0.12.
+     * first deliveries may all have been rolled back, or date from release 0.12 or older, which recorded no caller.
      */
     private boolean isIgnored(T tx) {
         HandlerCall.attachment().ifPresent(attachment -> timers().recordCaller(tx, attachment));

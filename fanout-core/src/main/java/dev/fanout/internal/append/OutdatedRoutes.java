@@ -117,7 +117,7 @@ public final class OutdatedRoutes {
         return streams.stream().map(Layout.Stream::name).toList();
     }
 
-    /** Returns the start of the cause. Nodes of release 0.12 search it for the types. */
+    /** Returns the start of the cause. A stored format, see {@link StoredCauses#unroutedType}. */
     private static String lacks(Layout.Stream own, Set<String> entityTypes) {
         return "stream '" + own.name() + "' lacks events of the "
                 + entityTypes.stream().map(StoredCauses::unroutedType).collect(Collectors.joining(" and the "));

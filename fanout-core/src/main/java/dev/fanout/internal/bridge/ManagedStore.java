@@ -38,7 +38,7 @@ public abstract class ManagedStore {
     /**
      * What a store records of its writers.
      *
-     * @param owners the text that {@link #writeMarker} has stored; empty in a store of release 0.12
+     * @param owners the text that {@link #writeMarker} has stored; empty in a store that only release 0.12 or older has written
      */
     public record Marker(String owners, Use use) {}
 

@@ -98,7 +98,6 @@ public final class NodeCapabilities {
         shadowAudits.forEach(audit -> names.add(Announcements.audit(audit)));
         upcasters.renames().forEach(types -> names.add(Announcements.rename(types.getKey(), types.getValue())));
         names.addAll(declaredInstances);
-        names.add(Announcements.EVEN_PLACEMENT);
         proposedDelays.forEach((child, delay) -> names.add(Announcements.delay(child, delay)));
         handlers.forEach((handler, origin) -> names.addAll(Announcements.handler(handler, origin)));
         for (ChildSpec<?> child : childRegistry.all()) {

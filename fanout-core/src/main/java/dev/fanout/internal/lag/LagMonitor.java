@@ -291,16 +291,12 @@ public final class LagMonitor implements Worker {
                 lane.relay());
     }
 
-    /**
-     * If no poll is reported, as between two owners, measures the silence from the first reading of that gap. A reported poll
-     * never moves the start back, because a node of release 0.12 that takes a lane again first reports its earlier ownership.
-     */
+    /** If no poll is reported, as between two owners, measures the silence from the first reading of that gap. */
     private boolean isAlive(Lane lane, long now) {
         Relay before = relays.get(lane.lane());
         boolean polled = lane.silence().isPresent();
         long since = now - lane.silence().orElse(Duration.ZERO).toNanos();
-        if (before != null
-                && (polled ? before.silentSince() - since > 0 : !before.polled() && before.token() == lane.token())) {
+        if (!polled && before != null && !before.polled() && before.token() == lane.token()) {
             since = before.silentSince();
         }
         relays.put(lane.lane(), new Relay(lane.token(), polled, since));

@@ -62,7 +62,7 @@ public final class RenamedChildProblems {
                         one -> one.kind().equals(wanted.kind()) && one.subject().equals(wanted.subject()));
     }
 
-    /** Release 0.12 stores no template, and leaves an outdated one. Its remedies name their child only in these two commands. */
+    /** A problem that release 0.12 stored has no template, or an outdated one. Its remedy names the child only in these two commands. */
     private static Problem renamed(Problem problem, @Nullable RemedyTemplate template, String former, String current) {
         String remedy = template != null && template.render(template.child()).equals(problem.remedy())
                 ? template.render(current)

@@ -453,7 +453,7 @@ public enum ProblemKind {
         return Optional.ofNullable(BY_ID.get(id));
     }
 
-    /** Gives a stored warning the severity of its kind. Release 0.12 stores advice and some errors as warnings. */
+    /** Gives a stored warning the severity of its kind. Rows from release 0.12 have advice and some errors as warnings. */
     public static Problem classify(Problem report) {
         return of(report.kind())
                 .filter(kind -> report.severity() == Severity.WARNING && !NEVER_REPORTED.contains(kind))

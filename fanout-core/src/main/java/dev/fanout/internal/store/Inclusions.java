@@ -29,7 +29,7 @@ public interface Inclusions {
     /** Starts the epoch that the backfill gives such a child. A stored format. */
     String BACKFILLED = AttachmentEpochs.HISTORY_BACKFILL;
 
-    /** Ends the name of the stream that the starter declares for one handler. A stored format: release 0.12 accepts its last word. */
+    /** Ends the name of the stream that the starter declares for one handler. A stored format. */
     String OWN = "-handler-history";
 
     /** Reads the sources of each stream that has some, by stream number. They may not be in effect yet. */

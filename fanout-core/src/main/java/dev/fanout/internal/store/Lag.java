@@ -99,7 +99,7 @@ public interface Lag {
      * @param historyFrom the latest time before which events of a stream were pruned; empty if none were
      * @param hosts one entry for each attached child that is not paused
      * @param problems the reported problems that have not expired; a store may limit them to 1,000, errors first
-     * @param templates the stored templates of their remedies; outdated where release 0.12 has replaced the problem
+     * @param templates the stored templates of their remedies; outdated in a row that release 0.12 wrote last
      */
     record Reading(
             List<Lane> lanes,

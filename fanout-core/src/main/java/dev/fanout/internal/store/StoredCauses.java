@@ -85,7 +85,7 @@ public final class StoredCauses {
         return FAILED_DROP.matcher(cause).lookingAt();
     }
 
-    /** Returns the words by which {@code events_not_routed} names an entity type. Release 0.12 reads and writes only these. */
+    /** Returns the words by which {@code events_not_routed} names an entity type. A row from release 0.12 has only these. */
     public static String unroutedType(String entityType) {
         return "entity type '" + entityType + "'";
     }

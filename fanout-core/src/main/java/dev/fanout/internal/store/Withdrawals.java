@@ -13,7 +13,7 @@ import java.util.Set;
  * Stores withdrawals. A <em>withdrawal</em> is an event of a document that one reader receives as a deletion, because the document has
  * left that reader's filter. Logs, parked events and queue items refer to the stored event, so each reader replaces it.
  *
- * <p>Partial children get no withdrawals. Neither does a child whose events a node of 0.12 may read, which would deliver the stored event.
+ * <p>Partial children get no withdrawals.
  */
 public interface Withdrawals {
 

@@ -42,14 +42,10 @@ import java.util.stream.Stream;
  *   <li>{@code #handler(name CODE FILTER application)}: It declares the handler. The application's name may be empty.
  *   <li>{@code #handler-class(name CLASS)}: It has this class in the handler.
  *   <li>{@code #renames(old new)}: Its upcasters rename this event type. Both types are URL-encoded.
- *   <li>{@code #placement(even)}: It spreads a child's partitions evenly, if all nodes that can run the child announce this.
  *   <li>{@code #dead(node:heartbeat)}: It saw another node's heartbeat stay at this count for a lease length.
  * </ul>
  */
 public final class Announcements {
-
-    /** Every node writes this entry. Nodes of 0.12 spread a child's partitions evenly only if all nodes of the child have it. */
-    public static final String EVEN_PLACEMENT = "#placement(even)";
 
     private static final String RENAMES = "#renames(";
 
@@ -129,7 +125,7 @@ public final class Announcements {
         return givenUpPrefix(child) + URLEncoder.encode(reason, StandardCharsets.UTF_8) + ")";
     }
 
-    /** Returns why a node does not run a child that it declares. Nodes before 0.9 advertise no reason. */
+    /** Returns why a node does not run a child that it declares. */
     public static Stream<String> reasonsToGiveUp(Node node, String child) {
         return values(node, givenUpPrefix(child)).map(reason -> URLDecoder.decode(reason, StandardCharsets.UTF_8));
     }
@@ -228,7 +224,7 @@ public final class Announcements {
         return entries;
     }
 
-    /** Returns the origins of a node's handler. Nodes before 0.8 advertise no classes. */
+    /** Returns the origins of a node's handler. */
     public static Stream<HandlerOrigin> origins(Node node, String handler) {
         return values(node, handlerPrefix(handler))
                 .map(text -> text.split(" ", 3))

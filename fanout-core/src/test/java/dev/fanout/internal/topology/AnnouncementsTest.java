@@ -28,7 +28,6 @@ class AnnouncementsTest {
         assertThat(Announcements.function("q", "f")).isEqualTo("q(f)");
         assertThat(Announcements.audit("a")).isEqualTo("#audit(a)");
         assertThat(Announcements.withoutReset("c")).isEqualTo("#no-reset(c)");
-        assertThat(Announcements.EVEN_PLACEMENT).isEqualTo("#placement(even)");
     }
 
     @Test

@@ -16,9 +16,6 @@ import picocli.CommandLine.Parameters;
 @Command(name = "settings", description = "Show the effective settings of a handler, queue or child stream.")
 final class SettingsCommand implements Action {
 
-    /** The last migration of 0.12, whose nodes store no settings. */
-    private static final int WITHOUT_SETTINGS = 53;
-
     /** The stored names, in the order of the output. */
     private static final List<String> DECLARED = List.of(
             "concurrency",
@@ -80,19 +77,13 @@ final class SettingsCommand implements Action {
     }
 
     private Optional<String> caveat(Inspector inspector, Map<String, String> declared) {
-        List<Inspector.NodeStatus> nodes = inspector.nodes().stream()
-                .filter(node -> node.children().contains(name))
-                .toList();
         if (declared.isEmpty()) {
             return Optional.of("No node has stored the declared settings of " + name
                     + ". Start the application with this release.");
-        } else if (nodes.isEmpty()) {
+        } else if (inspector.nodes().stream().noneMatch(node -> node.children().contains(name))) {
             return Optional.of("No node runs " + name + ". These are the settings that a node declared last.");
         }
-        return nodes.stream()
-                .filter(node -> node.schemaVersion().orElse(0) <= WITHOUT_SETTINGS)
-                .findFirst()
-                .map(node -> "Node " + node.name() + " runs an earlier release, and may have other settings.");
+        return Optional.empty();
     }
 
     private static Object parse(String key, String text) {

@@ -58,9 +58,6 @@ class SettingsCommandTest {
             assertThat(run("mail").out())
                     .containsPattern("concurrency +7 per process")
                     .doesNotContain("joins");
-
-            database.execute("update fanout.node set schema_version = 53");
-            assertThat(run("charge").err()).contains("runs an earlier release");
         }
         try (Fanout<Connection> node = release(pool, 8)) {
             node.start();

@@ -504,36 +504,6 @@ class FilteredDocumentsTest {
         }
     }
 
-    /** Such a node would deliver the private document from the item or the child stream. */
-    @Test
-    void a_queue_and_a_child_stream_get_no_deletion_beside_a_node_of_the_previous_release() {
-        Sink direct = new Sink();
-        Sink below = new Sink();
-        try (Node node = start(
-                ITEMS,
-                b -> b.stream("open", s -> s)
-                        .child("opener", c -> c.of("item").filter(PUBLIC).stream("open"))
-                        .child("below", c -> c.of("open").projection(below))
-                        .child("direct", c -> c.of("item").filter(PUBLIC).projection(direct))
-                        .child("jobs", c -> c.of("item").queue()))) {
-            Queue jobs = node.fanout.queue("jobs");
-            jobs.register(InstanceSpec.of("hook").filter(PUBLIC).fromBeginning());
-            change(node, "select 1", "below", "direct", "jobs");
-            database.execute(
-                    "insert into fanout.node (name, lease_length, children, knows_sets, schema_version) values ('old', '1 hour', '{}', true, 53)");
-
-            change(node, HIDE, "below", "direct", "jobs");
-            assertThat(direct.log()).containsExactly("saved 1 v1", "deleted 1 v2");
-            assertThat(below.log()).containsExactly("saved 1 v1");
-
-            database.execute("delete from fanout.node where name = 'old'");
-            node.documents.republish();
-            change(node, "select 1", "below", "jobs");
-            assertThat(below.log()).containsExactly("saved 1 v1", "deleted 1 v3");
-            assertThat(drain(jobs, "hook").log()).containsExactly("saved 1 v1", "deleted 1 v3");
-        }
-    }
-
     private Node start(Documents definition, UnaryOperator<FanoutBuilder<Connection>> more) {
         return new Node(
                 database.pool(8), definition, b -> more.apply(b.filter("public", FilteredDocumentsTest::isPublic)));

@@ -1,5 +1,5 @@
 -- Replaces a definition's warnings. Writes nothing if they are the same.
--- Stores advice as a warning, because nodes of release 0.12 read no other value. The kind tells the two apart.
+-- Stores advice as a warning, as in the existing rows and as the previous release does. The kind tells the two apart.
 with p (definition) as (select :definition::text),
 wanted as (select w.kind, pg_catalog.replace(w.severity, 'ADVICE', 'WARNING') as severity, w.cause, w.remedy
              from unnest(:kinds::text[], :severities::text[], :causes::text[], :remedies::text[]) w (kind, severity, cause, remedy)),

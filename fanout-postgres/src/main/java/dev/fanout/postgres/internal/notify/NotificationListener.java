@@ -326,7 +326,7 @@ final class NotificationListener implements Runnable {
         }
     }
 
-    /** Dispatches a publication. Its payload lists stream numbers. It is empty before 0.11, or if the list is too long. */
+    /** Dispatches a publication. Its payload lists stream numbers. It is empty if the list is too long. */
     private void published(String payload) {
         Set<Integer> streams = new HashSet<>();
         for (String number : payload.split(",", -1)) {

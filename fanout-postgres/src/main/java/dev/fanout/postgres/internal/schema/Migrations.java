@@ -41,7 +41,7 @@ final class Migrations {
     static final String HISTORY = "flyway_schema_history";
 
     /** The last migration that is recorded with its version, which is the last one of the oldest release that may start. */
-    static final int ALWAYS_REQUIRED = 53;
+    static final int ALWAYS_REQUIRED = 76;
 
     /** A migration may rewrite tables, or wait for another process that does. */
     private static final Duration NETWORK_TIMEOUT = Duration.ofMinutes(10);
@@ -226,13 +226,9 @@ final class Migrations {
                 .sharedTransaction("migrating schema " + schema(), (connection, limit) -> {
                     limit.useForApplication(NETWORK_TIMEOUT);
                     limit.options().suspend();
-                    try (Statement statement = connection.createStatement();
-                            PreparedStatement lockFlyway =
-                                    connection.prepareStatement(statements.get("schema/lock-flyway"))) {
+                    try (Statement statement = connection.createStatement()) {
                         statement.setEscapeProcessing(false);
                         statement.execute(statements.chain("jdbc/begin-open", "schema/lock-schema"));
-                        lockFlyway.setInt(1, (storeContext.schema().quoted() + ".\"" + HISTORY + '"').hashCode());
-                        lockFlyway.execute();
                         if (!serverInfo.hasSchema()) {
                             statement.execute(statements.get("schema/create-schema"));
                         }

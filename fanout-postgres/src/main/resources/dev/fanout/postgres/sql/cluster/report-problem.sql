@@ -1,5 +1,5 @@
 -- Stores a problem in place of one with the same kind and subject.
--- The column severity has no advice, because nodes of release 0.12 could not read it. Advice is a warning with a mark in details.
+-- Advice is stored as a warning with a mark in details. That is a stored format, which the previous release also reads and writes.
 -- Writes: problem by primary key · Locks: that row
 insert into ${schema}.problem (kind, subject, severity, cause, remedy, expires_at, child, details)
 values (:kind, :subject, pg_catalog.replace(:severity::text, 'ADVICE', 'WARNING'), :cause, :remedy, pg_catalog.clock_timestamp() + :valid_millis::bigint * interval '1 millisecond',

@@ -1,13 +1,8 @@
 -- The attachment :attachment, and those of :entities that are documents of which it gets withdrawals.
--- A node of 0.12 would read the stored event in place of a withdrawal: any of them from a queue or a child stream, and one that
--- declares a projection in the repair of an audit.
 child as materialized (
     select a.no, pg_catalog.split_part(a.child, '@', 1) as name, a.kind, a.target, a.last_entity, a.declared
       from ${schema}.attachment a
      where a.no = :attachment::integer
-       and not exists (select from ${schema}.node n
-                        where n.schema_version <= 53
-                          and (a.kind in ('QUEUE', 'STREAM') or pg_catalog.split_part(a.child, '@', 1) = any (n.children)))
 ), documents as materialized (
     select e.no, e.tenant, e.type
       from child c

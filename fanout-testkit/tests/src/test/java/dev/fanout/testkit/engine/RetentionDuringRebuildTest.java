@@ -87,7 +87,7 @@ class RetentionDuringRebuildTest extends VirtualScene {
         assertThat(status().lost()).isEqualTo(2);
     }
 
-    /** A node of 0.12 still removes such records. A cursor that finds them in its cache would deliver them too late. */
+    /** Release 0.12 may have removed such records before the upgrade. A cursor that finds them in its cache would deliver them too late. */
     @ParameterizedTest
     @CsvSource({"false, false", "false, true", "true, false", "true, true"})
     void the_status_reports_removed_records_and_another_rebuild_repairs_them(boolean strict, boolean cached) {

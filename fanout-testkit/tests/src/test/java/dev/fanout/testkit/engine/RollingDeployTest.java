@@ -185,9 +185,7 @@ class RollingDeployTest {
         node().attaches(child("assets").queue());
         Node next = node().replacesIt(child("orders").projection(new Deliveries()));
 
-        assertThat(next.nodes())
-                .flatMap(Leases.Node::children)
-                .containsExactlyInAnyOrder("c", "#no-reset(c)", "#placement(even)", "#placement(even)");
+        assertThat(next.nodes()).flatMap(Leases.Node::children).containsExactlyInAnyOrder("c", "#no-reset(c)");
     }
 
     @Test

@@ -22,7 +22,7 @@ import java.util.Set;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** A problem's details decide, unless a node of 0.12 has replaced its text. The updates are those of such a node. */
+/** A problem's details decide, unless release 0.12 wrote its row last. The updates leave such rows. */
 @FanoutTest
 @Tag("core")
 class ProblemDetailsTest {

@@ -2,7 +2,6 @@
 package dev.fanout.postgres.tests.opening;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import dev.fanout.Settings;
 import dev.fanout.StreamSpec;
@@ -10,27 +9,17 @@ import dev.fanout.internal.store.Declaration;
 import dev.fanout.internal.store.Layout;
 import dev.fanout.internal.store.Storage;
 import dev.fanout.postgres.PostgresStore;
-import dev.fanout.postgres.internal.schema.KnownMigrations;
 import dev.fanout.postgres.tests.kit.Shop;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
 import dev.fanout.testkit.contract.StoreRecords;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CyclicBarrier;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
-import java.util.concurrent.FutureTask;
-import java.util.concurrent.TimeUnit;
-import org.flywaydb.core.Flyway;
-import org.flywaydb.core.api.callback.BaseCallback;
-import org.flywaydb.core.api.callback.Callback;
-import org.flywaydb.core.api.callback.Context;
-import org.flywaydb.core.api.callback.Event;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -64,40 +53,6 @@ class StartTogetherTest {
         assertThat(stock).containsOnly(stock.get(0));
         assertThat(database.number("select count(*) from \"order\".stream")).isEqualTo(2);
         assertThat(database.number("select count(*) from stock.stream")).isEqualTo(2);
-    }
-
-    /** Earlier releases apply the first 15 migrations of a new schema with Flyway. */
-    @Test
-    void stores_wait_for_a_migration_that_flyway_has_begun(TestDatabase database) throws Exception {
-        String waiting = "select count(*) from pg_locks where locktype = 'advisory' and not granted"
-                + " and database = (select oid from pg_database where datname = current_database())";
-        FutureTask<List<Layout>> stores = new FutureTask<>(() -> startTogether(database, "mixed"));
-        Callback duringSecondMigration = new BaseCallback() {
-            @Override
-            public void handle(Event event, Context context) {
-                if (event == Event.AFTER_EACH_MIGRATE
-                        && context.getMigrationInfo().getScript().startsWith("V2__")) {
-                    new Thread(stores).start();
-                    await().atMost(Duration.ofMinutes(1)).until(() -> database.number(waiting) == STORES);
-                }
-            }
-        };
-
-        database.execute("create schema mixed");
-        Flyway.configure()
-                .dataSource(database.dataSource())
-                .schemas("mixed")
-                .locations("classpath:dev/fanout/postgres/migration")
-                .placeholders(Map.of("schema", "mixed"))
-                .callbacks(duringSecondMigration)
-                .validateOnMigrate(false)
-                .target("15")
-                .load()
-                .migrate();
-
-        assertThat(stores.get(1, TimeUnit.MINUTES)).hasSize(STORES);
-        assertThat(database.number("select count(*) from mixed.flyway_schema_history where type = 'SQL'"))
-                .isEqualTo(KnownMigrations.latest());
     }
 
     private static List<Layout> startTogether(TestDatabase database, String schema) throws Exception {

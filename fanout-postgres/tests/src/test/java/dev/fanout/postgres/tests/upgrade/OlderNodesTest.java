@@ -18,6 +18,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Upgrades databases that have rows of nodes from before the previous release. */
 @FanoutTest
@@ -26,6 +27,8 @@ class OlderNodesTest {
 
     private static final String REQUIRED = "select max(version::integer) from fanout.flyway_schema_history";
     private static final String NODES = "select name from fanout.node";
+
+    /** Inserts the columns that the previous release does. */
     private static final String JOIN =
             "insert into fanout.node (name, lease_length, children, knows_sets, schema_version)"
                     + " values (?, '1 hour', '{}', true, ?)";
@@ -41,7 +44,7 @@ class OlderNodesTest {
             assertThat(database.column(NODES)).isNotEmpty();
             if (script) {
                 database.execute(PostgresStore.upgradeScript("fanout", version));
-                assertThat(database.number(REQUIRED)).isEqualTo(53);
+                assertThat(database.number(REQUIRED)).isEqualTo(76);
             }
 
             try (Fanout<Connection> fanout = Fanout.builder(PostgresStore.of(database.pool(4))).stream(
@@ -61,12 +64,36 @@ class OlderNodesTest {
                         .as("the old partition and the new ones")
                         .isEqualTo(1 + 3);
             }
-            assertThat(database.number(REQUIRED)).isEqualTo(53);
+            assertThat(database.number(REQUIRED)).isEqualTo(76);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void the_upgrade_keeps_the_nodes_of_the_previous_release_and_evicts_older_ones_for_good(
+            boolean script, PostgresServer server) throws Exception {
+        try (TestDatabase database = server.createDatabase()) {
+            Dump.load(database, "cinema", Duration.ofHours(1));
+            database.execute("delete from fanout.node");
+            database.execute(JOIN, "previous", 76);
+            database.execute(JOIN, "older", 53);
+
+            if (script) {
+                database.execute(PostgresStore.upgradeScript("fanout", 76));
+            } else {
+                Fanout.builder(PostgresStore.of(database.pool(4))).build().close();
+            }
+
+            assertThat(database.column(NODES)).containsExactly("previous");
+            assertThat(database.number(REQUIRED)).isEqualTo(76);
+            assertThatThrownBy(() -> database.execute(JOIN, "older", 53))
+                    .hasStackTraceContaining("node older cannot join: the schema requires version 76");
+            assertThat(database.execute(JOIN, "restarted", 76)).isOne();
         }
     }
 
     @Test
-    void the_upgrade_keeps_the_nodes_of_the_previous_release_and_evicts_older_ones_for_good(PostgresServer server)
+    void the_upgrade_deletes_the_stored_warnings_about_a_lower_required_version(PostgresServer server)
             throws Exception {
         try (TestDatabase database = server.createDatabase()) {
             Dump.load(database, "hotel", Duration.ofHours(1));
@@ -75,16 +102,10 @@ class OlderNodesTest {
                     .isEqualTo("true");
             String warnings = "select count(*) from fanout.problem where kind = 'rollback_limited'";
             assertThat(database.number(warnings)).isPositive();
-            database.execute(JOIN, "previous", 53);
-            database.execute(JOIN, "older", 51);
 
             Fanout.builder(PostgresStore.of(database.pool(4))).build().close();
 
-            assertThat(database.column(NODES)).containsExactly("previous");
             assertThat(database.number(warnings)).isZero();
-            assertThatThrownBy(() -> database.execute(JOIN, "older", 51))
-                    .hasStackTraceContaining("node older cannot join: the schema requires version 53");
-            assertThat(database.execute(JOIN, "restarted", 53)).isOne();
         }
     }
 }

@@ -170,14 +170,12 @@ class ReleasedNodeTest {
     static Subprocess start(Path folder, TestDatabase database, Class<?> main) throws IOException {
         Path classes = Path.of(
                 Node.class.getProtectionDomain().getCodeSource().getLocation().getPath());
-        Stream<String> tests =
-                Stream.of(ReleasedNames.copy(classes, main, folder), classes).map(Path::toString);
         Stream<String> libraries =
                 Subprocess.classPath().filter(entry -> entry.matches(".*[/\\\\](?!fanout-)[^/\\\\]*\\.jar"));
         return Subprocess.java(
                 folder,
                 database,
-                Stream.of(Subprocess.entries(System.getProperty(JARS)), tests, libraries)
+                Stream.of(Subprocess.entries(System.getProperty(JARS)), Stream.of(classes.toString()), libraries)
                         .flatMap(entries -> entries),
                 main);
     }

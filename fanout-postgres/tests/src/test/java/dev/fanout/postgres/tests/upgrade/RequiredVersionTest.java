@@ -79,7 +79,7 @@ class RequiredVersionTest {
                 .hasMessageContaining("requires version " + NEXT);
         assertThat(versionFindings()).extracting(Doctor.Finding::severity).containsExactly(Doctor.Severity.ERROR);
         assertThatThrownBy(() -> database.execute(
-                        "insert into fanout.node (name, lease_length, children, knows_sets, schema_version) values ('a', '1s', '{}', true, ?)",
+                        "insert into fanout.node (name, lease_length, children, schema_version) values ('a', '1s', '{}', ?)",
                         NEXT - 1))
                 .hasStackTraceContaining("node a cannot join");
     }
@@ -87,9 +87,9 @@ class RequiredVersionTest {
     @Test
     void a_new_schema_requires_the_previous_release() {
         String seen = "select count(*) from fanout.flyway_schema_history where version is not null";
-        assertThat(database.number(seen)).isEqualTo(53);
-        assertThat(require(54)).isTrue();
-        assertThat(database.number(seen)).isEqualTo(54);
+        assertThat(database.number(seen)).isEqualTo(76);
+        assertThat(require(77)).isTrue();
+        assertThat(database.number(seen)).isEqualTo(77);
     }
 
     @Test
