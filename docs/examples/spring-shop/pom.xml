@@ -102,6 +102,8 @@
               </successCodes>
               <arguments>
                 <argument>-XX:TieredStopAtLevel=1</argument>
+                <!-- Lucene calls madvise. -->
+                <argument>--enable-native-access=ALL-UNNAMED</argument>
                 <argument>-classpath</argument>
                 <classpath/>
                 <argument>dev.fanout.examples.springshop.demo.DemoLauncher</argument>

@@ -20,3 +20,6 @@ spring:
   sql.init.mode: always
 
 management.endpoints.web.exposure.include: health,fanout
+
+# Lucene recommends the incubating Vector API, which this small text index does not need.
+logging.level.org.apache.lucene.internal.vectorization: error
