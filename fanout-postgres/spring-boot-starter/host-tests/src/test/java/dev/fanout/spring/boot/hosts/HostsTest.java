@@ -83,7 +83,7 @@ class HostsTest {
     @Test
     void an_application_that_needs_flyway_is_refused_without_it() {
         assertThatThrownBy(() -> deliver(LATEST, "starter", "--fanout.migration=flyway"))
-                .hasMessageContaining("add org.flywaydb:flyway-core and org.flywaydb:flyway-database-postgresql");
+                .hasMessageContaining("add spring-boot-starter-flyway and org.flywaydb:flyway-database-postgresql");
     }
 
     @Test
