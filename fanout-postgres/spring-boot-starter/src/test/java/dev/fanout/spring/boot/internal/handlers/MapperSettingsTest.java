@@ -103,6 +103,7 @@ class MapperSettingsTest {
 
     @BeforeEach
     void connect(TestDatabase database) {
+        database.reset();
         dataSource = database.pool(6);
     }
 
