@@ -276,6 +276,7 @@ final class Model {
     void committed(Checkpoint checkpoint, Collection<Entry> entries) {
         AttachmentModel applier = attached.get(checkpoint.attachment().no());
         if (applier != null) {
+            order.callStarted(applier, checkpoint.lease());
             entries.forEach(entry -> recordEffect(applier, checkpoint, entry, OptionalInt.empty()));
             entries.forEach(entry -> effects.committed(applier.child, entry));
             entries.forEach(entry -> effects.check(applier.child, entry));
@@ -372,6 +373,7 @@ final class Model {
                 .sorted(Comparator.comparingLong(Forward::position))
                 .toList();
         PartitionModel partitionModel = owner.partition(checkpoint.partition());
+        order.callStarted(owner, checkpoint.lease());
         for (Forward forward : inOrder) {
             Entry entry = partitionModel.parked(
                     owner.entityModel(forward.entityNo()).entity, forward.version(), forward.position());

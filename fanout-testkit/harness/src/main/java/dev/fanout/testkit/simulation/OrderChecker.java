@@ -27,7 +27,8 @@ import java.util.stream.LongStream;
  * <p>Unless its order is strict, a child may pass an event in two cases:
  *
  * <ul>
- *   <li>The event, or an earlier one of its entity, is parked, or has failed and not succeeded since.
+ *   <li>The event, or an earlier one of its entity, is parked, or has failed and not succeeded since. One call may retry
+ *       several entities, so for a retry, a success in its own call does not count.
  *   <li>At least 8 first attempts in a row have failed for at least 5 seconds, and no oldest event has succeeded since. Once
  *       an owner has waited that long, 8 failures in a row suffice.
  * </ul>
@@ -59,6 +60,10 @@ final class OrderChecker {
     /** The first attempts of a partition's owner. */
     private static final class FirstAttempts {
         final BitSet failed = new BitSet();
+
+        /** The lowest version of each entity whose retry has succeeded in the owner's current call. */
+        final Map<EntityRef, Long> retriedInCall = new HashMap<>();
+
         int failuresInRow;
         long failingSince;
         boolean hasWaited;
@@ -91,6 +96,11 @@ final class OrderChecker {
         attempts.failed.set(event.index());
     }
 
+    /** Records that the events that an owner applies next belong to a new call. */
+    void callStarted(AttachmentModel target, Lease lease) {
+        attemptsOf(target, lease).retriedInCall.clear();
+    }
+
     /** Checks an event that an external store has applied, or whose effect has been committed. */
     void applied(AttachmentModel target, Lease lease, UUID id) {
         Committed event = order.find(id);
@@ -103,6 +113,10 @@ final class OrderChecker {
         // The owner does not learn what a replaced owner still applies.
         if (target.isEnded() || !leases.holds(lease)) {
             return;
+        }
+        Map<EntityRef, Long> retried = attemptsOf(target, lease).retriedInCall;
+        if (known.failing.get(event.index())) {
+            retried.merge(event.entity(), event.version(), Math::min);
         }
         known.failing.clear(event.index());
         if (isFirst && isCovered(target, DeliveryChecker.partitionOf(lease))) {
@@ -131,6 +145,9 @@ final class OrderChecker {
         attempts.hasWaited |= keepsFailing && now.getAsLong() - attempts.failingSince >= NANOS_BEFORE_PROBING;
         boolean mayProbe = !strict && keepsFailing && attempts.hasWaited;
         Map<EntityRef, Long> blockedFrom = strict ? Map.of() : blockedVersions(target);
+        if (!strict && attempts.retriedInCall.containsKey(event.entity())) {
+            attempts.retriedInCall.forEach((entity, version) -> blockedFrom.merge(entity, version, Math::min));
+        }
         boolean isOldest = true;
         for (int i = known.applied.nextClearBit(0); i < event.index(); i = known.applied.nextClearBit(i + 1)) {
             Committed earlier = order.get(i);

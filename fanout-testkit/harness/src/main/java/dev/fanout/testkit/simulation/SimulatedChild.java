@@ -9,6 +9,7 @@ import dev.fanout.Inspectable;
 import dev.fanout.Outcome;
 import dev.fanout.Projection;
 import dev.fanout.TransactionalProjection;
+import dev.fanout.internal.store.Lease;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import dev.fanout.testkit.simulation.PartitionLog.Entry;
 import dev.fanout.testkit.simulation.RecordingStore.Ownership;
@@ -110,6 +111,9 @@ class SimulatedChild implements Projection, TransactionalProjection<MemoryTransa
     }
 
     private List<Outcome> applyEach(List<Event> slab, @Nullable Ownership ownership) {
+        if (ownership instanceof Ownership(Lease lease, AttachmentModel target) && target != null) {
+            context.model().order.callStarted(target, lease);
+        }
         boolean failsAsBatch = context.random().nextBoolean();
         List<Outcome> outcomes = new ArrayList<>();
         for (Event event : slab) {
