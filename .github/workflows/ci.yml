@@ -67,10 +67,7 @@ jobs:
       - run: >-
           mvn -B -ntp -Pdocker test -pl fanout-postgres/tests -am
           -Dtest='PostgresStoreContractTest*' -Dsurefire.failIfNoSpecifiedTests=false
-      - name: Start the container with Testcontainers 2
+      - name: Start the container with Testcontainers
         run: >-
           mvn -B -ntp test -pl fanout-testkit/tests -am
           -Dtest=OfficialImageTest -Dsurefire.failIfNoSpecifiedTests=false -Dfanout.test.requireDocker
-      # Compiles nothing, so it runs the classes that were built against version 2, as a user of Spring Boot 3.5 does.
-      - name: Start the container with Testcontainers 1.21
-        run: .ci/run-tests long '/OfficialImageTest$' -Dtestcontainers.version=1.21.4 -Dfanout.test.requireDocker
