@@ -14,7 +14,7 @@
   <artifactId>fanout-harness</artifactId>
 
   <name>fanout-harness</name>
-  <description>Not published: the simulator, the stores' contract and the platform with virtual time.</description>
+  <description>Not published: the simulator, the stores' contract, the platform with virtual time, and shared fixtures.</description>
 
   <dependencies>
     <dependency>

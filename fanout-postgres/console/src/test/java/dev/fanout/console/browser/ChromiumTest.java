@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.console.browser;
 
+import dev.fanout.testkit.fixture.AuditedMaps;
 import static dev.fanout.console.browser.Chromium.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -16,7 +16,7 @@ import dev.fanout.WakeMode;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.postgres.tests.kit.CancelDroppingSockets;
 import dev.fanout.postgres.tests.kit.Engines;
-import dev.fanout.postgres.tests.kit.PgBouncer;
+import dev.fanout.testkit.fixture.PgBouncer;
 import dev.fanout.postgres.tests.kit.Warnings;
 import dev.fanout.testkit.Drained;
 import dev.fanout.testkit.FanoutTest;

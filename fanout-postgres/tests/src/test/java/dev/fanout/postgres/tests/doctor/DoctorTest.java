@@ -21,7 +21,7 @@ import dev.fanout.postgres.Doctor.Severity;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.postgres.tests.kit.Diary;
 import dev.fanout.postgres.tests.kit.Engines;
-import dev.fanout.postgres.tests.kit.PgBouncer;
+import dev.fanout.testkit.fixture.PgBouncer;
 import dev.fanout.testkit.DatabaseTemplate;
 import dev.fanout.testkit.EmbeddedPostgres;
 import dev.fanout.testkit.TcpProxy;

@@ -12,7 +12,7 @@ import dev.fanout.documents.DocumentStream;
 import dev.fanout.documents.Documents;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.postgres.tests.kit.Engines;
-import dev.fanout.postgres.tests.kit.PgBouncer;
+import dev.fanout.testkit.fixture.PgBouncer;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
 import java.sql.Connection;

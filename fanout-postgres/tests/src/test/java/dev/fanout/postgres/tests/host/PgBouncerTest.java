@@ -17,7 +17,7 @@ import dev.fanout.internal.store.Storage;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.postgres.tests.kit.Diary;
 import dev.fanout.postgres.tests.kit.Engines;
-import dev.fanout.postgres.tests.kit.PgBouncer;
+import dev.fanout.testkit.fixture.PgBouncer;
 import dev.fanout.postgres.tests.kit.Warnings;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;

@@ -11,7 +11,7 @@ import dev.fanout.internal.bridge.SharedTransaction;
 import dev.fanout.internal.store.Cursors;
 import dev.fanout.internal.store.Storage;
 import dev.fanout.postgres.PostgresStore;
-import dev.fanout.postgres.tests.kit.PgBouncer;
+import dev.fanout.testkit.fixture.PgBouncer;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
 import java.sql.Connection;
