@@ -65,7 +65,7 @@ public record Appended(EntityRef entity, List<Id> events, Set<String> streams, b
      * @return the last event's id and version
      */
     public Id last() {
-        return events.get(events.size() - 1);
+        return events.getLast();
     }
 
     /**

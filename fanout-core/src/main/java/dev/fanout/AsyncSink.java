@@ -5,7 +5,7 @@ import java.time.Duration;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
-import java.util.Set;
+import java.util.SequencedSet;
 import java.util.UUID;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Future;
@@ -40,7 +40,7 @@ public abstract class AsyncSink implements Projection {
     private final int window;
 
     /** The events whose last send failed, oldest first. Losing an entry costs only repeats. */
-    private final Set<UUID> failedEvents = new LinkedHashSet<>();
+    private final SequencedSet<UUID> failedEvents = new LinkedHashSet<>();
 
     /** Creates a sink with a timeout of 30 seconds and a window of 256 events. */
     protected AsyncSink() {
@@ -95,7 +95,7 @@ public abstract class AsyncSink implements Projection {
 
     @Override
     public Outcome apply(Event event) {
-        return apply(List.of(event)).get(0);
+        return apply(List.of(event)).getFirst();
     }
 
     @Override
@@ -124,7 +124,7 @@ public abstract class AsyncSink implements Projection {
             if (!outcome.acknowledged()) {
                 failedEvents.add(event.id());
                 if (failedEvents.size() > MAX_REMEMBERED_FAILURES) {
-                    failedEvents.remove(failedEvents.iterator().next());
+                    failedEvents.removeFirst();
                 }
             }
         }

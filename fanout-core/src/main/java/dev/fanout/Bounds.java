@@ -14,7 +14,7 @@ final class Bounds {
     private Bounds() {}
 
     static Duration positive(String name, Duration value) {
-        if (Objects.requireNonNull(value, name).isNegative() || value.isZero()) {
+        if (!Objects.requireNonNull(value, name).isPositive()) {
             throw new IllegalArgumentException(name + " " + value + ": use more than zero");
         }
         return atMostOneYear(name, value);

@@ -197,7 +197,7 @@ public final class Fanout<T> implements AutoCloseable {
      *     outer transaction of this thread holds the entity's lock
      */
     public Appended append(T tx, Append append) {
-        return append(tx, List.of(Objects.requireNonNull(append, "append"))).get(0);
+        return append(tx, List.of(Objects.requireNonNull(append, "append"))).getFirst();
     }
 
     /**
@@ -555,7 +555,7 @@ public final class Fanout<T> implements AutoCloseable {
      * @throws StoreUnavailableException if the database is unreachable
      */
     public void report(Status.Problem problem, Duration validFor) {
-        if (validFor.isNegative() || validFor.isZero() || validFor.compareTo(Duration.ofDays(36_525)) > 0) {
+        if (!validFor.isPositive() || validFor.compareTo(Duration.ofDays(36_525)) > 0) {
             throw new IllegalArgumentException("validFor must be positive and at most 100 years, but is " + validFor);
         }
         engine.requireOpen().lag().report(Objects.requireNonNull(problem, "problem"), validFor);

@@ -105,7 +105,7 @@ public final class Filter {
         @Override
         public String toString() {
             return switch (operator) {
-                case EQUALS -> path + " = " + values.get(0);
+                case EQUALS -> path + " = " + values.getFirst();
                 case IN -> path + " in (" + String.join(", ", values) + ")";
                 case EXISTS -> path + " exists";
             };

@@ -34,7 +34,7 @@ record FilterText(List<String> types, List<Condition> conditions) {
 
     private static String write(Condition condition) {
         String value = switch (condition.operator()) {
-            case EQUALS -> condition.values().get(0);
+            case EQUALS -> condition.values().getFirst();
             case IN -> list(condition.values());
             case EXISTS -> "true";
         };

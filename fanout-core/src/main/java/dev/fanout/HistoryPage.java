@@ -32,6 +32,6 @@ public record HistoryPage(List<Event> events, long oldestVersion, long latestVer
 
     /** {@return the version after which the next page starts} */
     public long nextAfter() {
-        return events.isEmpty() ? latestVersion : events.get(events.size() - 1).version();
+        return events.isEmpty() ? latestVersion : events.getLast().version();
     }
 }

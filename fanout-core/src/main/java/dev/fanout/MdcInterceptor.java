@@ -18,12 +18,13 @@ final class MdcInterceptor implements FanoutInterceptor {
     @Override
     public Scope beforeDelivery(Delivery delivery) {
         List<Event> events = delivery.events();
-        EntityRef first = events.get(0).entity();
+        EntityRef first = events.getFirst().entity();
         boolean oneEntity = events.stream().allMatch(event -> event.entity().equals(first));
         String child = replace(CHILD, delivery.child());
         // EntityRef.toString escapes the id, which may contain line breaks.
         String entity = replace(ENTITY, oneEntity ? first.toString() : null);
-        String event = replace(EVENT, events.size() == 1 ? events.get(0).id().toString() : null);
+        String event =
+                replace(EVENT, events.size() == 1 ? events.getFirst().id().toString() : null);
         return () -> {
             replace(CHILD, child);
             replace(ENTITY, entity);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout;
 
+import java.io.Console;
 import java.io.PrintStream;
 import java.time.Duration;
 import java.util.Locale;
@@ -33,10 +34,9 @@ public final class ProgressBar implements Consumer<Progress> {
      * @param out the terminal, such as {@link System#err}
      * @return the bar, not shown yet
      */
-    @SuppressWarnings(
-            "SystemConsoleNull") // JDK 22 to 24 may return a console without a terminal; a bar is drawn there too
     public static ProgressBar on(PrintStream out) {
-        return new ProgressBar(Objects.requireNonNull(out, "out"), System.console() != null);
+        Console console = System.console();
+        return new ProgressBar(Objects.requireNonNull(out, "out"), console != null && console.isTerminal());
     }
 
     /**

@@ -36,8 +36,9 @@ final class Tokens {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         DataOutputStream out = new DataOutputStream(bytes);
         EntityRef entity = appended.entity();
-        List<Appended.Id> ends =
-                Stream.of(appended.events().get(0), appended.last()).distinct().toList();
+        List<Appended.Id> ends = Stream.of(appended.events().getFirst(), appended.last())
+                .distinct()
+                .toList();
         try {
             out.writeByte(FORMAT_VERSION);
             out.writeBoolean(ends.size() > 1);
@@ -75,9 +76,7 @@ final class Tokens {
 
     private static Appended appended(DataInputStream in) throws IOException {
         List<Appended.Id> ends = in.readBoolean() ? List.of(id(in), id(in)) : List.of(id(in));
-        if (Long.compareUnsigned(
-                        ends.get(ends.size() - 1).version() - ends.get(0).version(), MAX_VERSION_SPAN)
-                > 0) {
+        if (Long.compareUnsigned(ends.getLast().version() - ends.getFirst().version(), MAX_VERSION_SPAN) > 0) {
             throw new IOException("too many events");
         }
         String tenant = in.readUTF();

@@ -120,8 +120,8 @@ final class QueryReader {
 
     private static double cost(Connection tx, QueryShape shape, boolean tenantLast) throws SQLException {
         String plan = "explain " + pageQuery(shape, tenantLast, false, true, 100);
-        Matcher cost =
-                COST.matcher(String.valueOf(select(tx, plan, List.of()).get(0).get(0)));
+        Matcher cost = COST.matcher(
+                String.valueOf(select(tx, plan, List.of()).getFirst().getFirst()));
         return cost.find() ? Double.parseDouble(cost.group(1)) : 0;
     }
 
@@ -283,7 +283,7 @@ final class QueryReader {
     /** Returns the entity of a key, or throws {@link IllegalArgumentException} if its tenant or id is not valid. */
     EntityRef entity(QueryShape shape, List<String> key) {
         return shape.hasTenant()
-                ? new EntityRef(key.get(0), query.entityType, joinParts(key.subList(1, key.size())))
+                ? new EntityRef(key.getFirst(), query.entityType, joinParts(key.subList(1, key.size())))
                 : EntityRef.of(query.entityType, joinParts(key));
     }
 
@@ -308,7 +308,7 @@ final class QueryReader {
     /** Joins texts like the columns of a document's composite id. */
     static String joinParts(List<String> parts) {
         return parts.size() == 1
-                ? parts.get(0)
+                ? parts.getFirst()
                 : parts.stream()
                         .map(part -> part.replace("%", "%25").replace(":", "%3A"))
                         .collect(Collectors.joining(":"));

@@ -55,16 +55,16 @@ record QueryRow(QueryShape shape, List<String> key) {
             return Snapshot.ABSENT;
         }
         return new Snapshot(
-                rows.get(0).get(0),
-                rows.get(0).get(1),
-                values(columns, rows.get(0).subList(2, columns.size() + 2)));
+                rows.getFirst().get(0),
+                rows.getFirst().get(1),
+                values(columns, rows.getFirst().subList(2, columns.size() + 2)));
     }
 
     /** Converts expected content into the values of the compared columns and the version column. */
     Map<Column, @Nullable String> valuesOf(Connection tx, String content, long version) throws SQLException {
         Map<Column, @Nullable String> values = new LinkedHashMap<>();
         if (shape.hasDocument()) {
-            values.put(shape.content().get(0), content);
+            values.put(shape.content().getFirst(), content);
         } else {
             String sql = "select " + join(shape.content(), this::converted) + " from jsonb_to_record(?::jsonb) d ("
                     + join(
@@ -73,7 +73,7 @@ record QueryRow(QueryShape shape, List<String> key) {
                     + ")";
             values.putAll(values(
                     shape.content(),
-                    QueryReader.select(tx, sql, List.of(content)).get(0)));
+                    QueryReader.select(tx, sql, List.of(content)).getFirst()));
         }
         if (shape.version() != null) {
             values.putIfAbsent(shape.version(), Long.toString(version));

@@ -68,8 +68,8 @@ record QueryShape(
                 throw wrong(
                         query, "does not exist; create it, or write the name as in SQL, with its schema and quotes");
             }
-            from = Objects.requireNonNull(found.get(0).get(0));
-            stored = "rp".contains(Objects.requireNonNull(found.get(0).get(1)));
+            from = Objects.requireNonNull(found.getFirst().get(0));
+            stored = "rp".contains(Objects.requireNonNull(found.getFirst().get(1)));
         } else {
             // The line break ends a comment.
             from = "(" + QueryText.withoutParameters(QueryText.trim(query.sql)) + "\n)";
@@ -151,13 +151,13 @@ record QueryShape(
 
     String contentText() {
         return hasDocument
-                ? content.get(0).qualified() + "::text"
+                ? content.getFirst().qualified() + "::text"
                 : "(select to_jsonb(c.*) from (select " + join(content, Column::qualified) + ") c)::text";
     }
 
     /** Returns the condition that a row has content. */
     String exists() {
-        return hasDocument ? content.get(0).qualified() + " is not null" : "true";
+        return hasDocument ? content.getFirst().qualified() + " is not null" : "true";
     }
 
     private static List<String> names(String from, Connection tx) throws SQLException {
@@ -189,7 +189,7 @@ record QueryShape(
             return new Column(
                     found,
                     Objects.requireNonNull(
-                            QueryReader.select(tx, type, List.of()).get(0).get(0)));
+                            QueryReader.select(tx, type, List.of()).getFirst().getFirst()));
         }
     }
 }

@@ -74,9 +74,9 @@ final class QuerySource implements TypedAuditSource {
 
     /** The listing leaves out a row without a tenant, so its entry would seem to be excess. */
     private boolean requireTenants(Connection tx, QueryShape shape) throws SQLException {
-        String sql =
-                "select from " + shape.from() + " d where " + shape.key().get(0).qualified() + " is null and ("
-                        + QueryShape.join(shape.id(), Column::qualified) + ") is not null limit 1";
+        String sql = "select from " + shape.from() + " d where "
+                + shape.key().getFirst().qualified() + " is null and (" + QueryShape.join(shape.id(), Column::qualified)
+                + ") is not null limit 1";
         if (shape.hasTenant() && !QueryReader.select(tx, sql, List.of()).isEmpty()) {
             throw QueryShape.wrong(
                     reader.query(), "returns a row whose tenant is null; give it a tenant, or exclude it");

@@ -130,7 +130,10 @@ final class QueryStore implements AuditedTable {
         List<Entry> entries = new ArrayList<>();
         byKey.forEach((key, copies) -> entries.add(
                 copies.size() == 1
-                        ? new Entry(key, copies.get(0).content(), copies.get(0).revision())
+                        ? new Entry(
+                                key,
+                                copies.getFirst().content(),
+                                copies.getFirst().revision())
                         : new Entry(
                                 key,
                                 copies.size() + " rows with this key",

@@ -370,7 +370,7 @@ final class RowRepair {
     private Entry entry(List<QueryReader.Row> rows) {
         return rows.isEmpty()
                 ? new Entry(repair.key().id(), null)
-                : QueryStore.entries(rows).get(0);
+                : QueryStore.entries(rows).getFirst();
     }
 
     private boolean isStillAsFound() {

@@ -8,8 +8,8 @@ import org.testcontainers.containers.GenericContainer;
 import org.testcontainers.containers.wait.strategy.Wait;
 
 /**
- * A server in a container. Only this class uses Testcontainers, which is an optional dependency. It MUST use only what
- * versions 1.21 and 2 share: their {@code PostgreSQLContainer} differs in its package and artifact.
+ * A server in a container. Only this class uses Testcontainers, which is an optional dependency. It uses only the core
+ * artifact, so that an application needs no further one.
  */
 final class DockerPostgres implements PostgresServer {
 

@@ -85,7 +85,7 @@ public final class Drained {
      */
     public static void reset(Executable cleaner, Fanout<?> fanout, Fanout<?>... others) {
         List<Fanout<?>> engines = new ArrayList<>(List.of(others));
-        engines.add(0, Objects.requireNonNull(fanout, "fanout"));
+        engines.addFirst(Objects.requireNonNull(fanout, "fanout"));
         EngineReset.run(Objects.requireNonNull(cleaner, "cleaner"), engines);
     }
 }

@@ -34,7 +34,7 @@ final class EngineReset {
         // The others recover when they start.
         List<Fanout<?>> active = new ArrayList<>(all.subList(0, 1));
         try {
-            OtherProcesses.requireNone(all.get(0));
+            OtherProcesses.requireNone(all.getFirst());
             for (Fanout<?> fanout : all) {
                 int before = restarts.size();
                 stop(fanout, restarts);
@@ -43,7 +43,7 @@ final class EngineReset {
                     active.add(fanout);
                 }
             }
-            Fanout<?> first = all.get(0);
+            Fanout<?> first = all.getFirst();
             Optional<String> setup = readSetup(first);
             if (setup.isEmpty()) {
                 engine(first).recoverIfEmptied();

@@ -15,8 +15,8 @@ import org.postgresql.ds.PGSimpleDataSource;
  * <li>The server at {@code fanout.test.jdbcUrl}, if set: {@code jdbc:postgresql://host/db?user=..&password=..}. The
  * user must be allowed to create databases. The server's settings are not changed.
  * <li>A container of the image {@code fanout.test.postgres.image} (default {@code postgres:17}), if {@code
- * fanout.test.postgres} is {@code docker}. With {@code auto} (the default), a container is used if Testcontainers 1.21
- * or 2 is on the class path and finds a Docker daemon; if it fails to start, the embedded server is used.
+ * fanout.test.postgres} is {@code docker}. With {@code auto} (the default), a container is used if Testcontainers 2
+ * is on the class path and finds a Docker daemon; if it fails to start, the embedded server is used.
  * <li>{@link EmbeddedPostgres}, from binaries on the class path. The value {@code embedded} selects it explicitly.
  * It does not run on Windows.
  * </ol>

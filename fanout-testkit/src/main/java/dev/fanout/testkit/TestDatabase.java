@@ -129,7 +129,7 @@ public final class TestDatabase implements AutoCloseable {
         if (column.size() != 1) {
             throw new IllegalStateException("Expected one row and got " + column.size() + ": " + sql);
         }
-        return column.get(0);
+        return column.getFirst();
     }
 
     /**

@@ -37,7 +37,7 @@ public final class TestTime {
             throw new IllegalArgumentException("time can advance by zero to 100 years, but not by " + by);
         }
         List<Fanout<?>> engines = new ArrayList<>(List.of(others));
-        engines.add(0, fanout);
+        engines.addFirst(fanout);
         engines.forEach(Fanout::start);
         new TimeAdvance(engines).run(by);
         return fanout.status();

@@ -54,7 +54,7 @@ final class TimeAdvance {
 
     TimeAdvance(List<Fanout<?>> engines) {
         this.engines = engines;
-        this.stored = new StoredTimes(engines.get(0));
+        this.stored = new StoredTimes(engines.getFirst());
     }
 
     void run(Duration by) {
@@ -230,7 +230,7 @@ final class TimeAdvance {
                     "fanout has not caught up after " + TIMEOUT.toSeconds()
                             + " s; is it started, no child paused, and no" + " handler or consumer blocked? "
                             + dueTimers() + " timer(s) are due: "
-                            + engines.get(0).status(),
+                            + engines.getFirst().status(),
                     late);
         }
     }

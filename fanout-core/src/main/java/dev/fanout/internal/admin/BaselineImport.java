@@ -114,7 +114,7 @@ public final class BaselineImport<T> {
         long begun = platform.nanoTime();
         long total = from.version() == 0 ? rows.count(tx) : from.total();
         List<Row> some = read(tx, from.after());
-        String after = some.isEmpty() ? from.after() : some.get(some.size() - 1).key();
+        String after = some.isEmpty() ? from.after() : some.getLast().key();
         if (!some.isEmpty() && Objects.equals(after, from.after())) {
             throw new IllegalStateException(
                     "baseline " + name.id() + ": the rows after key '" + FanoutException.oneLine(after)

@@ -52,7 +52,7 @@ record DiscardRequest(Storage<?> store, Attachment attachment, EntityRef entity,
                 if (left <= 0 && discards.remove(attachment, found.get())) {
                     return DiscardResult.NO_ANSWER;
                 }
-                platform.await(new CompletableFuture<>(), Math.max(0, Math.min(left, POLL_NANOS)));
+                platform.await(new CompletableFuture<>(), Math.clamp(left, 0, POLL_NANOS));
                 // A connection pool may refuse an interrupted thread.
                 interrupted |= Thread.interrupted();
             }
@@ -76,7 +76,7 @@ record DiscardRequest(Storage<?> store, Attachment attachment, EntityRef entity,
         long end = platform.nanoTime() + AsyncCalls.nanos(timeout);
         DiscardResult result = discards.discardItems(queue, entity, version);
         while (result == DiscardResult.NO_ANSWER && end - platform.nanoTime() > 0) {
-            platform.await(new CompletableFuture<>(), Math.max(0, Math.min(end - platform.nanoTime(), POLL_NANOS)));
+            platform.await(new CompletableFuture<>(), Math.clamp(end - platform.nanoTime(), 0, POLL_NANOS));
             if (Thread.currentThread().isInterrupted()) {
                 break;
             }

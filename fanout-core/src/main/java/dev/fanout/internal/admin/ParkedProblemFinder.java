@@ -74,7 +74,7 @@ final class ParkedProblemFinder {
         if (causeQueries++ < MAX_CAUSE_QUERIES) {
             List<ParkedEntity> oldest = store.parked().list(child.attachment(), 1, false);
             if (!oldest.isEmpty()) {
-                cause = statusLine(oldest.get(0).cause());
+                cause = statusLine(oldest.getFirst().cause());
             } else {
                 cause = "the events are being requeued or discarded";
                 needsOperator = false;

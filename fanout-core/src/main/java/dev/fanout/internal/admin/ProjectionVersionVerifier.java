@@ -28,6 +28,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.stream.Gatherers;
 
 /**
  * Compares a derived store with what its child has applied, 1,000 entities at a time. The first phase scans the gates,
@@ -71,7 +72,7 @@ final class ProjectionVersionVerifier {
         List<Holding> applied = store.attachments().holdings(child, place.isEmpty() ? 0 : number(place), PAGE_SIZE);
         String next = applied.size() < PAGE_SIZE
                 ? LISTED
-                : Long.toString(applied.get(applied.size() - 1).entityNo());
+                : Long.toString(applied.getLast().entityNo());
         return new Verified(applied.size(), compare(applied), Optional.of(next), needsRebuild());
     }
 
@@ -82,7 +83,7 @@ final class ProjectionVersionVerifier {
             throw new IllegalStateException("Inventory.list(after, limit) lists " + after
                     + " again, but must list only the entities after it: the comparison would never end");
         }
-        Optional<String> next = there.isEmpty() ? Optional.empty() : Optional.of(place(there.get(there.size() - 1)));
+        Optional<String> next = there.isEmpty() ? Optional.empty() : Optional.of(place(there.getLast()));
         return new Verified(there.size(), excess(there), next, needsRebuild());
     }
 
@@ -234,10 +235,9 @@ final class ProjectionVersionVerifier {
     /** Reads the versions with one statement per page. */
     private Function<EntityRef, EntityVersions> versions(List<EntityRef> entities) {
         Map<EntityRef, EntityVersions> found = new HashMap<>();
-        for (int from = 0; from < entities.size(); from += PAGE_SIZE) {
-            found.putAll(store.attachments()
-                    .versions(child, entities.subList(from, Math.min(entities.size(), from + PAGE_SIZE))));
-        }
+        entities.stream()
+                .gather(Gatherers.windowFixed(PAGE_SIZE))
+                .forEach(page -> found.putAll(store.attachments().versions(child, page)));
         return entity -> found.getOrDefault(entity, EntityVersions.NONE);
     }
 }

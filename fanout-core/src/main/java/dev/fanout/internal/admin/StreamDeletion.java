@@ -101,22 +101,23 @@ public final class StreamDeletion<T> {
     }
 
     private void refuse(String stream, Deletion answer) {
-        if (answer instanceof Deletion.Unknown) {
-            List<String> known = engine.store().leases().survey().layout().streams().stream()
-                    .map(Layout.Stream::name)
-                    .toList();
-            throw new DeletionRefusedException(stream, "there is none of that name; streams: " + known);
-        }
-        if (answer instanceof Deletion.HasStreams has) {
-            throw new DeletionRefusedException(
-                    stream, "it feeds other streams through its children " + has.children() + "; delete those first");
-        }
-        if (answer instanceof Deletion.Awaited awaited) {
-            throw new DeletionRefusedException(
-                    stream,
-                    awaited.events()
-                            + " events wait in the outbox to be published to it; stop the processes that append, and let a"
-                            + " running engine publish them");
+        switch (answer) {
+            case Deletion.Gone _, Deletion.Going _ -> {}
+            case Deletion.Unknown _ -> {
+                List<String> known = engine.store().leases().survey().layout().streams().stream()
+                        .map(Layout.Stream::name)
+                        .toList();
+                throw new DeletionRefusedException(stream, "there is none of that name; streams: " + known);
+            }
+            case Deletion.HasStreams(List<String> children) ->
+                throw new DeletionRefusedException(
+                        stream, "it feeds other streams through its children " + children + "; delete those first");
+            case Deletion.Awaited(long events) ->
+                throw new DeletionRefusedException(
+                        stream,
+                        events
+                                + " events wait in the outbox to be published to it; stop the processes that append, and let a"
+                                + " running engine publish them");
         }
     }
 }

@@ -87,7 +87,7 @@ final class TailReader {
             List<Published> slab = read(partition, Math.max(0, heads[partition] - count), count);
             while (!slab.isEmpty()) {
                 kept.addAll(slab);
-                slab = read(partition, slab.get(slab.size() - 1).position() + 1, count);
+                slab = read(partition, slab.getLast().position() + 1, count);
             }
             kept.sort(OLDEST_FIRST);
             kept.subList(0, Math.max(0, kept.size() - count)).clear();
@@ -127,7 +127,8 @@ final class TailReader {
         for (int partition = set.first(); partition < set.end(); partition++) {
             List<Published> batch = read(partition, positions[partition], count);
             // Also moves a position back that a database restore has left beyond the head.
-            long retained = batch.isEmpty() ? heads[partition] : batch.get(0).position();
+            long retained =
+                    batch.isEmpty() ? heads[partition] : batch.getFirst().position();
             gap |= retained != positions[partition] || (!batch.isEmpty() && wasReplaced(partition, retained - 1));
             positions[partition] = retained;
             kept.addAll(batch);

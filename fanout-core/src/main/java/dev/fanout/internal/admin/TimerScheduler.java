@@ -34,7 +34,7 @@ public final class TimerScheduler<T> {
         if (isIgnored(tx)) {
             return;
         }
-        EntityAppend encoded = TimerRouter.withRoutes(planner.get().appends().get(0), List.of());
+        EntityAppend encoded = TimerRouter.withRoutes(planner.get().appends().getFirst(), List.of());
         // Rounds up to the database's precision, so that the timer is never early.
         Instant rounded = dueAt.plusNanos(999).truncatedTo(ChronoUnit.MICROS);
         Timer timer = new Timer(key, rounded, encoded, append.streams(), append.isHistoryOnly());

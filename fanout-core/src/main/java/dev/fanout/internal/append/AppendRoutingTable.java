@@ -52,7 +52,7 @@ public final class AppendRoutingTable {
         /** Returns one route per stream for an entity's events. */
         public List<Route> routes(EntityRef entity) {
             if (streams.size() == 1) {
-                return List.of(route(entity, streams.get(0)));
+                return List.of(route(entity, streams.getFirst()));
             }
             return streams.stream().map(stream -> route(entity, stream)).toList();
         }

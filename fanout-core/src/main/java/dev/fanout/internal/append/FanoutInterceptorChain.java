@@ -160,7 +160,7 @@ public final class FanoutInterceptorChain {
                 || context.keySet().stream().allMatch(key -> String.valueOf(key).startsWith("fanout."))) {
             return;
         }
-        Event first = events.get(0);
+        Event first = events.getFirst();
         if (warnings.admitsOnce(
                 "child=" + child + " failed a call with a logging context", List.of(first.id(), events.size()))) {
             LOG.warn(

@@ -66,7 +66,7 @@ public final class OutdatedRoutes {
     }
 
     private void reportLater(Layout.Stream missed, String type, List<Layout.Stream> routes, AppendRoutingTable table) {
-        CompletableFuture<Boolean> unused = AsyncCalls.submit(store.platform(), () -> {
+        CompletableFuture<Boolean> _ = AsyncCalls.submit(store.platform(), () -> {
                     Map<Integer, List<Integer>> sources = Inclusions.sources(store);
                     if (Collections.disjoint(
                             Inclusions.roots(missed.no(), sources),

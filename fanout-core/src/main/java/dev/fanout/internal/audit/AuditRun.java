@@ -134,7 +134,7 @@ final class AuditRun {
         List<Observation> right =
                 comparison.observe(keys).stream().filter(Observation::isRight).toList();
         right.forEach(one -> state.clear(one.key()));
-        lastFinding = keys.size() < limit ? null : keys.get(keys.size() - 1).id();
+        lastFinding = keys.size() < limit ? null : keys.getLast().id();
         debt += keys.size();
         return right.size() * 2 > keys.size()
                 ? audit.cost(keys.size()) * 2

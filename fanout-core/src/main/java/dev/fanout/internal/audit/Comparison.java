@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.Consumer;
+import java.util.stream.Gatherers;
 import org.jspecify.annotations.Nullable;
 
 /** Reads both sides of an audit in batches, and compares them. A difference in one reading proves nothing yet. */
@@ -82,9 +83,8 @@ final class Comparison {
                             limit);
             Map<EntityRef, EntityState> states = new LinkedHashMap<>();
             page.forEach(state -> states.put(state.entity(), state));
-            String next = page.size() < limit
-                    ? null
-                    : Long.toString(page.get(page.size() - 1).no());
+            String next =
+                    page.size() < limit ? null : Long.toString(page.getLast().no());
             return compare(
                     page.size(), expectations.of(List.copyOf(states.keySet()), states, Map.of()), next, compared);
         }
@@ -336,10 +336,6 @@ final class Comparison {
     }
 
     static <E> List<List<E>> batches(List<E> all, int size) {
-        List<List<E>> batches = new ArrayList<>();
-        for (int from = 0; from < all.size(); from += size) {
-            batches.add(all.subList(from, Math.min(all.size(), from + size)));
-        }
-        return batches;
+        return all.stream().gather(Gatherers.windowFixed(size)).toList();
     }
 }

@@ -99,7 +99,7 @@ final class KnownFindings {
         if (keys.size() < limit) {
             stage = wrong.isEmpty() ? Stage.DONE : Stage.AWAIT_SAMPLE;
         } else {
-            lastKey = keys.get(keys.size() - 1).id();
+            lastKey = keys.getLast().id();
         }
         return keys.size();
     }

@@ -180,7 +180,7 @@ final class PassRunner {
     private Comparison.Page findingsPage(int limit) throws Exception {
         List<AuditedStore.Key> keys =
                 context.records().findingKeys(context.audit().name(), position, limit);
-        String next = keys.size() < limit ? null : keys.get(keys.size() - 1).id();
+        String next = keys.size() < limit ? null : keys.getLast().id();
         return new Comparison.Page(keys.size(), 0, comparison.observe(keys), next);
     }
 

@@ -125,7 +125,7 @@ final class ProjectionCaller<T> {
                         (repaired, stored) -> {},
                         () -> DeliveryScope.Sending.ALL,
                         () -> HandlerCall.deliver(List.of(event), null, () -> {}, () -> apply(tx)));
-                Outcome outcome = outcomes.isEmpty() ? null : outcomes.get(0);
+                Outcome outcome = outcomes.isEmpty() ? null : outcomes.getFirst();
                 if (outcome instanceof Outcome.Failed failed) {
                     return Optional.of(FailureText.summary(failed.cause()));
                 }

@@ -130,13 +130,13 @@ final class Repairer {
         // A store without tombstones does not show a deletion between the comparison and the write.
         if (before.kind() == Kind.MISSING && after.kind() == Kind.EXCESS) {
             return write(after, incarnation)
-                    && comparison.observe(List.of(after.key())).get(0).isRight();
+                    && comparison.observe(List.of(after.key())).getFirst().isRight();
         }
         if (after.isSuspect()
                 && after.expected().entityVersion() == before.expected().entityVersion()
                 && Objects.equals(after.expected().content(), before.expected().content())) {
             state.refusal(StoredCauses.QUOTES_ENTRY + "is still wrong after its repair"
-                    + (after.fields().isEmpty() ? "" : ", in " + after.fields().get(0))
+                    + (after.fields().isEmpty() ? "" : ", in " + after.fields().getFirst())
                     + ": make AuditedStore.read return what AuditedStore.repair writes, or override isEquivalent");
         }
         return after.isRight();

@@ -49,19 +49,19 @@ record Target(List<Attachment> path, @Nullable ChildFilter filter, Set<String> e
         return new Target(
                 path,
                 chain.unknown().isEmpty() ? chain.childFilter() : null,
-                Inclusions.roots(path.get(0).stream(), sources).stream()
+                Inclusions.roots(path.getFirst().stream(), sources).stream()
                         .flatMap(root -> layout.stream(root).stream())
                         .flatMap(root -> root.entityTypes().stream())
                         .collect(Collectors.toUnmodifiableSet()));
     }
 
     Attachment child() {
-        return path.get(path.size() - 1);
+        return path.getLast();
     }
 
     Scope scope() {
         return new Scope(
-                path.get(0).stream(),
+                path.getFirst().stream(),
                 child().no(),
                 path.subList(0, path.size() - 1).stream().map(Attachment::no).toList());
     }

@@ -55,7 +55,7 @@ public final class AppliedProbe {
         this.upcasters = upcasters;
         this.timeout = timeout;
         this.entity = appended.entity();
-        this.first = appended.events().get(0).version();
+        this.first = appended.events().getFirst().version();
         this.awaited = appended.last();
         this.passes = upstreamChain.filters().isEmpty();
     }
@@ -67,7 +67,7 @@ public final class AppliedProbe {
 
     /** Returns the outcome, or empty if there is none yet. */
     public Optional<Applied> query(Layout layout) {
-        Optional<Gate> gate = gate(upstreamChain.links().get(0), layout);
+        Optional<Gate> gate = gate(upstreamChain.links().getFirst(), layout);
         if (!hasReached(gate) && (gate.map(Gate::parked).orElse(false) || isParkedUpstream(layout))) {
             return Optional.of(Applied.PARKED);
         }
@@ -81,7 +81,7 @@ public final class AppliedProbe {
             return Optional.of(upstreamChain.filters().isEmpty() ? Applied.APPLIED : Applied.FILTERED);
         }
 
-        return layout.attachment(upstreamChain.links().get(0).child())
+        return layout.attachment(upstreamChain.links().getFirst().child())
                 .filter(attachment -> !Inclusions.isBackfilled(attachment))
                 .flatMap(layout::filling)
                 .filter(this::isBackfilling)

@@ -60,7 +60,7 @@ public final class RemoteWaitCoordinator {
     public synchronized void watch(Awaited awaited) {
         end(awaited);
         Wait begun = waiterRegistry.begin(awaited);
-        CompletableFuture<Void> unused = begun.done().thenRun(() -> respond(awaited));
+        CompletableFuture<Void> _ = begun.done().thenRun(() -> respond(awaited));
         watches.put(awaited, new Watch(begun, platform.schedule(WATCH_TTL, () -> end(awaited))));
         // MUST follow registering the watch: the query that this triggers finds events applied earlier.
         respond(awaited);

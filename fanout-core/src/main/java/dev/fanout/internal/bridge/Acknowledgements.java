@@ -11,6 +11,7 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.SequencedMap;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.Callable;
@@ -26,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Acknowledgements {
 
-    private static final ThreadLocal<@Nullable Acknowledgements> CURRENT = new ThreadLocal<>();
+    private static final ScopedValue<Acknowledgements> CURRENT = ScopedValue.newInstance();
     private static final int MAX_ENTITIES = 8_192;
 
     /** Equal to {@link Outcome#applied()}, and recognized by identity. */
@@ -51,17 +52,11 @@ public final class Acknowledgements {
     }
 
     /** Oldest first. Guarded by this. */
-    private final Map<Key, Map<EventKey, Outcome>> kept = new LinkedHashMap<>();
+    private final SequencedMap<Key, Map<EventKey, Outcome>> kept = new LinkedHashMap<>();
 
     /** Runs a projection, and lets the sinks that it calls on this thread use this instance. */
     public <R> R call(Callable<R> projection) throws Exception {
-        Acknowledgements outer = CURRENT.get();
-        CURRENT.set(this);
-        try {
-            return projection.call();
-        } finally {
-            CURRENT.set(outer);
-        }
+        return ScopedValue.where(CURRENT, this).call(projection::call);
     }
 
     /**
@@ -72,8 +67,7 @@ public final class Acknowledgements {
      */
     public static <X extends Exception> List<Outcome> sendUnacknowledged(
             Object sink, List<Event> batch, Sender<X> sender) throws X {
-        Acknowledgements current = CURRENT.get();
-        return (current == null ? new Acknowledgements() : current).send(sink, batch, sender);
+        return (CURRENT.isBound() ? CURRENT.get() : new Acknowledgements()).send(sink, batch, sender);
     }
 
     /** Returns whether the outcome stems from an earlier call, and so does not show that the target is up. */
@@ -160,7 +154,7 @@ public final class Acknowledgements {
             }
         }
         while (kept.size() > MAX_ENTITIES) {
-            kept.remove(kept.keySet().iterator().next());
+            kept.pollFirstEntry();
         }
     }
 }

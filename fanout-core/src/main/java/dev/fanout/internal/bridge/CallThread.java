@@ -86,7 +86,7 @@ public final class CallThread extends Thread {
                         .toList());
         Predicate<StackTraceElement> isJdk = frame -> "java.base".equals(frame.getModuleName());
         return isIn(UNINTERRUPTIBLE, stack.stream())
-                || (isJdk.test(stack.get(0))
+                || (isJdk.test(stack.getFirst())
                         && !isIn(DROPS_OUTPUT, stack.stream().limit(1))
                         && !isIn(DROPS_WORK, stack.stream().takeWhile(isJdk)));
     }

@@ -26,7 +26,7 @@ public final class ContentDiff {
 
     private static final int MAX_PATH = 200;
 
-    /** MUST NOT use databind, which does not link with the older jackson-annotations of Spring Boot 3.5. */
+    /** MUST NOT use databind, which does not link with the older jackson-annotations of Quarkus 3.33. */
     private static final JsonFactory JSON = new JsonFactory();
 
     private ContentDiff() {}

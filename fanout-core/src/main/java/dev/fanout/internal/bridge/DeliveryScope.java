@@ -14,7 +14,9 @@ import org.jspecify.annotations.Nullable;
 /** Connects a projection's timer calls, version conflicts and attempt numbers to the delivery that runs on its thread. */
 public final class DeliveryScope {
 
-    private static final ThreadLocal<@Nullable DeliveryScope> CURRENT = new ThreadLocal<>();
+    private static final ScopedValue<DeliveryScope> CURRENT = ScopedValue.newInstance();
+    private static final DeliveryScope NONE =
+            new DeliveryScope(Optional::empty, null, (_, _) -> {}, () -> Sending.ALL, _ -> 1);
 
     /** What a sink that loops over a batch may still send. */
     public enum Sending {
@@ -74,27 +76,18 @@ public final class DeliveryScope {
             ToIntFunction<Event> attempts,
             Callable<R> code)
             throws Exception {
-        DeliveryScope outer = CURRENT.get();
-        CURRENT.set(new DeliveryScope(event, childWithGaps, conflicts, sending, attempts));
-        try {
-            return code.call();
-        } finally {
-            CURRENT.set(outer);
-        }
+        DeliveryScope scope = new DeliveryScope(event, childWithGaps, conflicts, sending, attempts);
+        return ScopedValue.where(CURRENT, scope).call(code::call);
     }
 
     /** Returns the number of the calling thread's attempt to apply an event. Outside a delivery, it is 1. */
     public static int attempt(Event event) {
-        DeliveryScope scope = CURRENT.get();
-        return scope == null ? 1 : scope.attempts.applyAsInt(event);
+        return CURRENT.orElse(NONE).attempts.applyAsInt(event);
     }
 
     /** Passes a version conflict to the calling thread's delivery, if there is one. */
     public static void versionConflict(Event event, long storedGateVersion) {
-        DeliveryScope scope = CURRENT.get();
-        if (scope != null) {
-            scope.conflicts.accept(event, storedGateVersion);
-        }
+        CURRENT.orElse(NONE).conflicts.accept(event, storedGateVersion);
     }
 
     /**
@@ -103,20 +96,20 @@ public final class DeliveryScope {
      * @param fillsGap whether a later event of the batch has been sent
      */
     public static boolean maySend(boolean fillsGap) {
-        DeliveryScope scope = CURRENT.get();
-        Sending allowed = scope == null ? Sending.ALL : scope.sending.get();
+        Sending allowed = CURRENT.orElse(NONE).sending.get();
         return allowed == Sending.ALL || (allowed == Sending.GAPS && fillsGap);
     }
 
     /** Returns the calling child, if its replays may include events that it never received. */
     public static Optional<String> childWithGaps() {
-        return Optional.ofNullable(CURRENT.get()).map(scope -> scope.childWithGaps);
+        return Optional.ofNullable(CURRENT.orElse(NONE).childWithGaps);
     }
 
     /** Returns the version of an entity that the thread is applying, or else {@link Timers#CURRENT_VERSION}. */
     public static long versionOf(EntityRef entity) {
-        return Optional.ofNullable(CURRENT.get())
-                .flatMap(scope -> scope.event.get())
+        return CURRENT.orElse(NONE)
+                .event
+                .get()
                 .filter(event -> event.entity().equals(entity))
                 .map(Event::version)
                 .orElse(Timers.CURRENT_VERSION);

@@ -4,7 +4,6 @@ package dev.fanout.internal.bridge;
 import dev.fanout.Event;
 import dev.fanout.internal.store.Layout.Attachment;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -18,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 public final class HandlerCall {
 
     private static final HandlerCall NONE = new HandlerCall(List.of(), false, null, () -> {});
-    private static final ThreadLocal<@Nullable HandlerCall> CURRENT = new ThreadLocal<>();
+    private static final ScopedValue<HandlerCall> CURRENT = ScopedValue.newInstance();
 
     private final List<Event> events;
     private final boolean replay;
@@ -46,7 +45,7 @@ public final class HandlerCall {
      */
     public static <R, X extends Exception> R deliver(
             List<Event> events, @Nullable Attachment attachment, Runnable onSeveralTenants, Code<R, X> code) throws X {
-        return new HandlerCall(events, events.get(0).replayed(), attachment, onSeveralTenants).enclose(code);
+        return new HandlerCall(events, events.getFirst().replayed(), attachment, onSeveralTenants).enclose(code);
     }
 
     /** Runs code that handles events. It is a replay only inside {@link #deliver}. */
@@ -61,13 +60,7 @@ public final class HandlerCall {
     }
 
     private <R, X extends Exception> R enclose(Code<R, X> code) throws X {
-        HandlerCall outer = CURRENT.get();
-        CURRENT.set(this);
-        try {
-            return code.run();
-        } finally {
-            CURRENT.set(outer);
-        }
+        return ScopedValue.where(CURRENT, this).call(code::run);
     }
 
     /** Returns whether the thread is handling replayed events. */
@@ -93,6 +86,6 @@ public final class HandlerCall {
     }
 
     private static HandlerCall current() {
-        return Objects.requireNonNullElse(CURRENT.get(), NONE);
+        return CURRENT.orElse(NONE);
     }
 }

@@ -12,7 +12,7 @@ import tools.jackson.core.json.JsonReadFeature;
 
 /**
  * Reads and quotes JSON independently of the application's codec, with jackson-core's streaming parser. MUST NOT use
- * databind, which does not link with the older jackson-annotations of Spring Boot 3.5.
+ * databind, which does not link with the older jackson-annotations of Quarkus 3.33.
  */
 public final class JsonText {
 

@@ -117,13 +117,13 @@ public final class SqlErrorRedactor {
         if (copies.isEmpty()) {
             return withoutErrorValues(withoutLiterals(text));
         }
-        String original = copies.get(0).getKey();
+        String original = copies.getFirst().getKey();
         List<Map.Entry<String, String>> shorter = copies.subList(1, copies.size());
         StringBuilder result = new StringBuilder();
         int from = 0;
         for (int at = text.indexOf(original); at >= 0; at = text.indexOf(original, from)) {
             result.append(replace(text.substring(from, at), shorter))
-                    .append(copies.get(0).getValue());
+                    .append(copies.getFirst().getValue());
             from = at + original.length();
         }
         return result + replace(text.substring(from), shorter);

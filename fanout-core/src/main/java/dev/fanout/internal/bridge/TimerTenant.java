@@ -25,7 +25,7 @@ public final class TimerTenant {
             throw new AppendRefusedException("timer '" + FanoutException.oneLine(key) + "' is not cancelled, because"
                     + " the running call or transaction has events of " + tenants.size() + " tenants" + REMEDY);
         }
-        return tenants.isEmpty() ? EntityRef.DEFAULT_TENANT : tenants.get(0);
+        return tenants.isEmpty() ? EntityRef.DEFAULT_TENANT : tenants.getFirst();
     }
 
     /**

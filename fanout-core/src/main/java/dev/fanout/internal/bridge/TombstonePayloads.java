@@ -65,7 +65,8 @@ public final class TombstonePayloads {
     private static Object value(Class<?> type, String text) throws ReflectiveOperationException {
         List<Field> fields = type.isEnum() || type.getName().startsWith("java.") ? List.of() : fields(type);
         return fields.size() == 1
-                ? create(type, Map.of(fields.get(0), scalar(fields.get(0).getType(), text)))
+                ? create(
+                        type, Map.of(fields.getFirst(), scalar(fields.getFirst().getType(), text)))
                 : scalar(type, text);
     }
 

@@ -192,7 +192,7 @@ public final class FilterRollout {
     public RejectionGuard guard(ChildSpec<?> child) {
         return () -> {
             List<Rollout> found = read(List.of(child));
-            return found.isEmpty() ? RejectionGuard.NONE.begin() : found.get(0);
+            return found.isEmpty() ? RejectionGuard.NONE.begin() : found.getFirst();
         };
     }
 

@@ -349,7 +349,7 @@ public final class Reconciler implements Worker, LeaseGuard {
         });
         Set<String> desired = new TreeSet<>();
         for (List<String> group : groups.values()) {
-            Job first = Objects.requireNonNull(jobs.get(group.get(0)));
+            Job first = Objects.requireNonNull(jobs.get(group.getFirst()));
             desired.addAll(Placement.share(group, first.eligibleNodes(alive), node));
         }
         return desired;

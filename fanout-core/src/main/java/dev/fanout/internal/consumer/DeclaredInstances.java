@@ -98,7 +98,7 @@ public final class DeclaredInstances implements Worker {
     public ConsumerSpec consumer(String queue, Supplier<String> currentName, ConsumerSpec spec) {
         ConsumerSpec.Handler handler = item -> {
             for (Map.Entry<List<String>, DeclaredInstance> declared : all.entrySet()) {
-                if (declared.getKey().get(0).equals(queue)
+                if (declared.getKey().getFirst().equals(queue)
                         && declared.getValue().serves(item)) {
                     return declared.getValue().handle(item, spec, currentName);
                 }
@@ -141,7 +141,7 @@ public final class DeclaredInstances implements Worker {
 
     /** Ends the worker. */
     public void close() {
-        var unused = runner.stop();
+        var _ = runner.stop();
     }
 
     @Override

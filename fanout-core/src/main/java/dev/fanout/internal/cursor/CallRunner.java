@@ -133,7 +133,7 @@ final class CallRunner {
         if (call != null) {
             try {
                 long due = scheduler.nextStep().nanos();
-                result = deliver(call, Math.min(TimeSlice.LENGTH, Math.max(MIN_SLICE, due)));
+                result = deliver(call, Math.clamp(due, MIN_SLICE, TimeSlice.LENGTH));
             } finally {
                 executor.complete(call, result);
             }

@@ -184,7 +184,7 @@ final class CrashGuard {
         if (!call.isIsolated()) {
             return counted.call();
         }
-        Slot slot = call.slots().get(0);
+        Slot slot = call.slots().getFirst();
         String event = keyOf(slot);
         int before = crashes.getOrDefault(event, 0);
         if (before >= CRASHES_TO_PARK) {

@@ -218,14 +218,14 @@ final class CursorCheckpointer {
 
     /** Prepares a commit of only the gate of the call's entity. Thread-safe. */
     CommitBuilder prepareGate(Call call) {
-        long entity = call.slots().get(0).record().entityNo();
+        long entity = call.slots().getFirst().record().entityNo();
         Optional<LogRecord> toVerify = window.toVerify(call, log::findUndone);
         return outcomes -> {
             long newest = call.slots().get(Math.max(0, outcomes.size() - 1)).version();
             Map<Long, Long> raised = outcomes.isEmpty() ? Map.of() : Map.of(entity, newest);
             Map<Long, Long> replaced = outcomes.isEmpty() ? Map.of() : Map.of(entity, window.gateBefore(call));
             // The checkpoint would be too late: after a crash, the next owner finds only the gate.
-            Slot first = call.slots().get(0);
+            Slot first = call.slots().getFirst();
             List<GivenUp> fellBack = outcomes.isEmpty() || first.fallbackCause() == null
                     ? List.of()
                     : List.of(first.givenUp(EventOutcome.State.FELL_BACK));
@@ -281,6 +281,6 @@ final class CursorCheckpointer {
     }
 
     private static Optional<LogRecord> last(List<LogRecord> pageEnds) {
-        return pageEnds.isEmpty() ? Optional.empty() : Optional.of(pageEnds.get(pageEnds.size() - 1));
+        return pageEnds.isEmpty() ? Optional.empty() : Optional.of(pageEnds.getLast());
     }
 }

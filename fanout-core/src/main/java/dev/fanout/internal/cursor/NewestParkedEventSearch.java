@@ -42,7 +42,7 @@ final class NewestParkedEventSearch {
      * @param older reads a page of the events below a version, newest first
      */
     List<Slot> next(List<LogRecord> firstPage, long gate, LongFunction<List<LogRecord>> older) {
-        long lowest = Math.max(gate + 1, firstPage.get(0).event().version());
+        long lowest = Math.max(gate + 1, firstPage.getFirst().event().version());
         Slot newest = before <= lowest ? null : examine(older.apply(before), gate);
         if (newest == null && before > lowest) {
             return new ArrayList<>();
@@ -61,7 +61,7 @@ final class NewestParkedEventSearch {
             return page;
         }
         page.forEach(newest::settles);
-        if (found > firstPage.get(firstPage.size() - 1).event().version()) {
+        if (found > firstPage.getLast().event().version()) {
             newest.keepParked();
         }
         return new ArrayList<>(List.of(newest));
@@ -83,8 +83,8 @@ final class NewestParkedEventSearch {
             if (passed.isEmpty()) {
                 return null;
             }
-            if (passed.get(0).disposition() == Disposition.PENDING) {
-                delivered = passed.get(0);
+            if (passed.getFirst().disposition() == Disposition.PENDING) {
+                delivered = passed.getFirst();
                 return delivered;
             }
             before = version;

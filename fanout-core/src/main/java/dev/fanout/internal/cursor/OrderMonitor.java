@@ -24,6 +24,7 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.SequencedMap;
 import java.util.Set;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -58,7 +59,7 @@ public final class OrderMonitor {
     private final LongSupplier cursor;
 
     /** The events that others can pass, oldest failure first. */
-    private final Map<EntityRef, Behind> behind = new LinkedHashMap<>();
+    private final SequencedMap<EntityRef, Behind> behind = new LinkedHashMap<>();
 
     /** Those that the next call passes, and those that a call has passed since {@link #reportedAt}. */
     private final Set<EntityRef> passed = new HashSet<>();
@@ -112,7 +113,7 @@ public final class OrderMonitor {
         EntityRef entity = record.event().entity();
         if (order.get().joins(true)) {
             if (behind.size() >= MAX_ENTITIES) {
-                behind.remove(behind.keySet().iterator().next());
+                behind.pollFirstEntry();
             }
             reported.remove(entity);
             long position = record.position() < ParkedRecord.OF_HISTORY ? record.position() : -1;
@@ -154,10 +155,10 @@ public final class OrderMonitor {
                 && order.get().joins(window.typesAccepted().areSeveral())) {
             warning = problem(
                     attachment,
-                    name(call.slots().get(0).record().event())
+                    name(call.slots().getFirst().record().event())
                             + " was applied before earlier events, to test for an outage after many failures");
         }
-        LogRecord first = call.slots().get(0).record();
+        LogRecord first = call.slots().getFirst().record();
         if (warning == null
                 && partition.readsHistory()
                 && first.position() >= ParkedRecord.OF_HISTORY

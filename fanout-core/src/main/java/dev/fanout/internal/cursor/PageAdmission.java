@@ -157,7 +157,7 @@ record PageAdmission(
                 bytes -= record.size();
             }
         }
-        return page.get(page.size() - 1).position() + 1;
+        return page.getLast().position() + 1;
     }
 
     /**

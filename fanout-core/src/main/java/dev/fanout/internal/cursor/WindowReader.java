@@ -304,12 +304,12 @@ final class WindowReader {
 
     /** Reads a page from the start of the first range, up to a position. Returns whether anything has changed. */
     private boolean readAgain(List<Range> ranges, long last, Mode mode) {
-        long from = Math.max(ranges.get(0).first(), cursor.position());
+        long from = Math.max(ranges.getFirst().first(), cursor.position());
         int limit = (int) Math.min(pageSizer.records(), Math.min(last + 1, front) - from);
         List<LogRecord> page = limit <= 0
                 ? List.of()
                 : log.read(from, limit, pageSizer.bytes()).records();
-        if (limit > 0 && (page.isEmpty() || page.get(0).position() > from)) {
+        if (limit > 0 && (page.isEmpty() || page.getFirst().position() > from)) {
             // Records have expired, and only a read at the cursor counts those. If the cache still has one, that read
             // MUST admit it instead of skipping it as failing again.
             ranges.stream().map(Range::entityNo).filter(Objects::nonNull).forEach(retryTracker::drop);
@@ -326,7 +326,7 @@ final class WindowReader {
                 skipped.restore(range, end);
             }
         }
-        return end > ranges.get(0).first();
+        return end > ranges.getFirst().first();
     }
 
     private NextStep readFront() {
@@ -385,7 +385,7 @@ final class WindowReader {
                 return NextStep.after(partition.settings().linger());
             }
         }
-        if (page.get(0).position() > front && !passGap(page.get(0).position())) {
+        if (page.getFirst().position() > front && !passGap(page.getFirst().position())) {
             return cursor.position() > front ? NextStep.NOW : NextStep.ON_SIGNAL;
         }
         return admitAtFront(page, mode, page.size() >= limit) ? NextStep.NOW : NextStep.ON_SIGNAL;
@@ -393,7 +393,7 @@ final class WindowReader {
 
     private boolean admitAtFront(List<LogRecord> page, Mode mode, boolean isFullPage) {
         long from = front;
-        long end = page.get(page.size() - 1).position() + 1;
+        long end = page.getLast().position() + 1;
         hasTenants = hasTenants
                 || page.stream().anyMatch(one -> !SkippedRecords.tenantOf(one).equals(EntityRef.DEFAULT_TENANT));
         pageSizer.recordDuration(page.size(), 0);

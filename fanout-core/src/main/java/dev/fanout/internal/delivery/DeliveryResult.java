@@ -48,7 +48,7 @@ public record DeliveryResult(List<Outcome> outcomes, boolean failedAsWhole) {
 
     /** Returns the outcome of the first unacknowledged event, or null. */
     public @Nullable Outcome failure() {
-        Outcome last = outcomes.isEmpty() ? null : outcomes.get(outcomes.size() - 1);
+        Outcome last = outcomes.isEmpty() ? null : outcomes.getLast();
         return last == null || last.acknowledged() ? null : last;
     }
 

@@ -44,7 +44,7 @@ public record ExternalDelivery(
         return context == null
                 ? projection.apply(batch)
                 : ContextCalls.callAndClose(
-                        ContextCalls.open(context, batch.get(0).entity().tenant()), () -> projection.apply(batch));
+                        ContextCalls.open(context, batch.getFirst().entity().tenant()), () -> projection.apply(batch));
     }
 
     @Override

@@ -10,7 +10,6 @@ import dev.fanout.internal.store.AttemptLimit;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.Callable;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Passes a call to the child's fallback instead of its projection. It sits inside the interceptors, so a fallback has the same
@@ -18,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record FallbackRouter<T>(ChildSpec<T> child) implements Projection, TransactionalProjection<T> {
 
-    private static final ThreadLocal<@Nullable String> CAUSE = new ThreadLocal<>();
+    private static final ScopedValue<String> CAUSE = ScopedValue.newInstance();
 
     /** A skip does not prove that the target is up, so it hastens no other entity's attempts. */
     private static final Outcome HANDLED = Outcome.skip("handled by the fallback");
@@ -35,45 +34,38 @@ public record FallbackRouter<T>(ChildSpec<T> child) implements Projection, Trans
 
     /** Runs a delivery whose event goes to the fallback. */
     public static <R> R call(String cause, Callable<R> delivery) throws Exception {
-        CAUSE.set(cause);
-        try {
-            return delivery.call();
-        } finally {
-            CAUSE.remove();
-        }
+        return ScopedValue.where(CAUSE, cause).call(delivery::call);
     }
 
     @Override
     public Outcome apply(Event event) throws Exception {
-        String cause = CAUSE.get();
-        if (cause == null) {
+        if (!CAUSE.isBound()) {
             return Objects.requireNonNull(child.projection()).apply(event);
         }
-        Objects.requireNonNull(child.fallback()).handle(event, cause);
+        Objects.requireNonNull(child.fallback()).handle(event, CAUSE.get());
         return HANDLED;
     }
 
     @Override
     public Outcome apply(Event event, T tx) throws Exception {
-        String cause = CAUSE.get();
-        if (cause == null) {
+        if (!CAUSE.isBound()) {
             return Objects.requireNonNull(child.transactional()).apply(event, tx);
         }
-        Objects.requireNonNull(child.transactionalFallback()).handle(event, cause, tx);
+        Objects.requireNonNull(child.transactionalFallback()).handle(event, CAUSE.get(), tx);
         return HANDLED;
     }
 
     @Override
     public List<Outcome> apply(List<Event> batch) throws Exception {
-        return CAUSE.get() == null
-                ? Objects.requireNonNull(child.projection()).apply(batch)
-                : Projection.super.apply(batch);
+        return CAUSE.isBound()
+                ? Projection.super.apply(batch)
+                : Objects.requireNonNull(child.projection()).apply(batch);
     }
 
     @Override
     public List<Outcome> apply(List<Event> batch, T tx) throws Exception {
-        return CAUSE.get() == null
-                ? Objects.requireNonNull(child.transactional()).apply(batch, tx)
-                : TransactionalProjection.super.apply(batch, tx);
+        return CAUSE.isBound()
+                ? TransactionalProjection.super.apply(batch, tx)
+                : Objects.requireNonNull(child.transactional()).apply(batch, tx);
     }
 }

@@ -48,7 +48,7 @@ final class GateCache {
      */
     GateCache(int batchSize, LongSupplier readBound) {
         this.readBound = readBound;
-        this.capacity = (int) Math.max(MIN_CAPACITY, Math.min(2L * batchSize, Integer.MAX_VALUE));
+        this.capacity = Math.clamp(2L * batchSize, MIN_CAPACITY, Integer.MAX_VALUE);
     }
 
     /** Returns the cached gates of the given entities. */

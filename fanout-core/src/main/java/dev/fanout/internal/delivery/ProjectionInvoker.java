@@ -75,7 +75,7 @@ public final class ProjectionInvoker {
     DeliveryResult call(List<Event> events, ProjectionCall projection, Scope scope, LongSupplier clock) {
         eventsPassed.addAndGet(events.size());
         try (CallWatchdog callWatchdog = callWatchdog(clock)) {
-            callWatchdog.begin(events.size() == 1 ? events.get(0) : null);
+            callWatchdog.begin(events.size() == 1 ? events.getFirst() : null);
             try {
                 var result = apply(events.stream().map(this::delivered).toList(), projection, scope);
                 if (callWatchdog.end() && result.failure() != null) {

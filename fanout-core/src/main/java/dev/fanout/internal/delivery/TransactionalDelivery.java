@@ -48,7 +48,7 @@ public record TransactionalDelivery<T>(
 
     @Override
     public DeliveryResult deliver(Batch batch) throws Exception {
-        String tenant = batch.records().get(0).event().entity().tenant();
+        String tenant = batch.records().getFirst().event().entity().tenant();
         AutoCloseable opened;
         try {
             opened = context == null ? () -> {} : ContextCalls.open(context, tenant);

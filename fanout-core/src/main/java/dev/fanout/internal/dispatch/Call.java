@@ -85,7 +85,7 @@ public final class Call {
 
     /** Returns the failure of the filter, if this call only reports that. */
     public @Nullable Outcome filterFailure() {
-        return slots.get(0).failure;
+        return slots.getFirst().failure;
     }
 
     /** Returns why the event waits for another release, if this call only reports that. */

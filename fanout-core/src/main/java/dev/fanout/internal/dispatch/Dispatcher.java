@@ -209,7 +209,7 @@ public final class Dispatcher {
         for (EntityQueue entity : ready) {
             boolean fits = call.entities.isEmpty()
                     || !target.oneTenant()
-                    || window.entityOf(call.slots.get(0)).tenant.equals(entity.tenant);
+                    || window.entityOf(call.slots.getFirst()).tenant.equals(entity.tenant);
             // A batch that fails as a whole would be split again, which doubles each retry.
             boolean probes = entities == 1 && entity.waiting.element().failedAttempts > 0;
             if (call.entities.size() == entities || !fits || !takeRun(call, entity, probes ? 1 : limit)) {
@@ -289,7 +289,7 @@ public final class Dispatcher {
                         && (call.slots.size() >= limit
                                 || call.bytes + slot.record.size() > sizer.bytes()
                                 || slot.needs == Slot.Needs.OWN_CALL
-                                || call.slots.get(0).needs == Slot.Needs.OWN_CALL))) {
+                                || call.slots.getFirst().needs == Slot.Needs.OWN_CALL))) {
             return false;
         }
         call.slots.add(entity.waiting.remove());
@@ -321,7 +321,7 @@ public final class Dispatcher {
      * @return if the call has applied an event that had failed, the number of that event's earlier retries
      */
     public OptionalInt complete(Call call, DeliveryResult result) {
-        Slot first = call.slots.get(0);
+        Slot first = call.slots.getFirst();
         int retries = first.requeues() + Math.max(0, retryTracker.attempts(first.record.entityNo()) - 1);
         Outcome failure = result.failure();
         // Classifying runs the application's getCause() and getMessage(), so it stays outside the lock.
@@ -552,7 +552,7 @@ public final class Dispatcher {
     /** Returns how many entities should be ready for a retry. */
     public int retryRoom() {
         synchronized (window) {
-            return Math.max(2 * target.threads(), Math.min(256, Math.max(8, budget.retriesPerCall())));
+            return Math.max(2 * target.threads(), Math.clamp(budget.retriesPerCall(), 8, 256));
         }
     }
 

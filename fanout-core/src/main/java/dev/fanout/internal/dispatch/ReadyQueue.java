@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
 import java.util.Objects;
+import java.util.SequencedMap;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
@@ -40,7 +41,7 @@ final class ReadyQueue {
     private final Map<String, Tenant> tenants = new HashMap<>();
 
     /** The failed first attempts of each tenant since its last success. */
-    private final Map<String, Integer> failures = new LinkedHashMap<>();
+    private final SequencedMap<String, Integer> failures = new LinkedHashMap<>();
 
     /** The entities of all tenants. It is kept only once {@link #oldest} needs it. */
     private @Nullable NavigableSet<EntityQueue> all;
@@ -171,7 +172,7 @@ final class ReadyQueue {
     void failed(String name) {
         failures.merge(name, 1, (before, one) -> Math.min(FAILURES_IN_A_ROW, before + one));
         if (failures.size() > MAX_FAILED_TENANTS) {
-            failures.remove(failures.keySet().iterator().next());
+            failures.pollFirstEntry();
         }
     }
 

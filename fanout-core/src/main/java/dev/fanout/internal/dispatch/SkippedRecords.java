@@ -86,7 +86,7 @@ public final class SkippedRecords {
     public List<Range> firstPage(Predicate<Range> wanted, long end, int pageSize) {
         List<Range> page = new ArrayList<>();
         for (Range range : byFirst) {
-            if (range.first >= end || (!page.isEmpty() && range.first - page.get(0).first >= pageSize)) {
+            if (range.first >= end || (!page.isEmpty() && range.first - page.getFirst().first >= pageSize)) {
                 break;
             }
             if (!waitsForTenant(range) && wanted.test(range)) {

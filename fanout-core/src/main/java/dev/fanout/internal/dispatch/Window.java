@@ -411,7 +411,7 @@ public final class Window {
      * attempt that committed although it reported a failure.
      */
     public synchronized long gateBefore(Call call) {
-        Slot slot = call.slots.get(0);
+        Slot slot = call.slots.getFirst();
         return Math.min(entityOf(slot).storedVersion, slot.version() - 1);
     }
 

@@ -220,7 +220,7 @@ final class LayoutCache<T> {
         long now = platform.nanoTime();
         if (now - refreshedAt > ROUTES_MAX_AGE && refreshing.compareAndSet(false, true)) {
             refreshedAt = now;
-            CompletableFuture<Boolean> unused =
+            CompletableFuture<Boolean> _ =
                     AsyncCalls.submit(platform, this::refresh).whenComplete((done, failure) -> refreshing.set(false));
         }
     }

@@ -240,7 +240,7 @@ final class RetryScheduleWorker implements Worker, RetryScheduler {
 
     private static NextStep nextPoll(Duration interval) {
         long millis = interval.toMillis() / POLLS_PER_INTERVAL;
-        return NextStep.after(Duration.ofMillis(Math.max(MIN_POLL_MILLIS, Math.min(millis, MAX_POLL_MILLIS))));
+        return NextStep.after(Duration.ofMillis(Math.clamp(millis, MIN_POLL_MILLIS, MAX_POLL_MILLIS)));
     }
 
     /** Returns whether a batch was full. */

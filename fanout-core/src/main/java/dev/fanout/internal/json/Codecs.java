@@ -24,8 +24,8 @@ public final class Codecs {
     private static final String JACKSON2_MAPPER = "com.fasterxml.jackson.databind.ObjectMapper";
     private static final String JACKSON3_MAPPER = "tools.jackson.databind.ObjectMapper";
 
-    /** A thread-local, so that it also reaches a Jackson codec that the application's codec wraps. */
-    private static final ThreadLocal<@Nullable OriginalPayload> UPCAST = new ThreadLocal<>();
+    /** A scoped value, so that it also reaches a Jackson codec that the application's codec wraps. */
+    private static final ScopedValue<OriginalPayload> UPCAST = ScopedValue.newInstance();
 
     private Codecs() {}
 
@@ -34,7 +34,7 @@ public final class Codecs {
 
     /**
      * Returns the default codec: Jackson 3 if it works, otherwise Jackson 2. Both versions share {@code
-     * jackson-annotations}, so Jackson 3 can be present and fail to link. Spring Boot 3.5 pins such an older version.
+     * jackson-annotations}, so Jackson 3 can be present and fail to link. Quarkus 3.33 pins such an older version.
      *
      * @return the codec
      * @throws StartRefusedException if neither works
@@ -111,17 +111,13 @@ public final class Codecs {
 
     /** Decodes the JSON that upcasters have made of {@code original}. */
     public static @Nullable Object decodeUpcast(Codec codec, String original, String json, Type type) {
-        OriginalPayload outer = UPCAST.get();
-        UPCAST.set(new OriginalPayload(original, json));
-        try {
-            return type instanceof Class<?> plain ? codec.decode(json, plain) : codec.decodeGeneric(json, type);
-        } finally {
-            UPCAST.set(outer);
-        }
+        return ScopedValue.where(UPCAST, new OriginalPayload(original, json))
+                .call(() ->
+                        type instanceof Class<?> plain ? codec.decode(json, plain) : codec.decodeGeneric(json, type));
     }
 
     static @Nullable OriginalPayload beforeUpcast() {
-        return UPCAST.get();
+        return UPCAST.isBound() ? UPCAST.get() : null;
     }
 
     private static void require(Object mapper, String className) {

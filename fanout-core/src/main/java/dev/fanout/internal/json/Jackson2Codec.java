@@ -235,7 +235,7 @@ public final class Jackson2Codec implements Codec, BoundedEncoder, MemberEncoder
 
     private void refuseLostFields(String json, Type type) {
         Optional<String> problem =
-                lostOnRead.computeIfAbsent(type, unused -> new Jackson2DecodeCheck(mapper).lostFields(type));
+                lostOnRead.computeIfAbsent(type, _ -> new Jackson2DecodeCheck(mapper).lostFields(type));
         if (problem.isPresent() && PayloadClasses.hasContent(json)) {
             throw PayloadClasses.undecodable(type.getTypeName(), problem.get());
         }

@@ -194,7 +194,7 @@ public final class Jackson3Codec implements Codec, BoundedEncoder, MemberEncoder
 
     private void refuseLostFields(String json, Type type) {
         Optional<String> problem =
-                lostOnRead.computeIfAbsent(type, unused -> new Jackson3DecodeCheck(mapper).lostFields(type));
+                lostOnRead.computeIfAbsent(type, _ -> new Jackson3DecodeCheck(mapper).lostFields(type));
         if (problem.isPresent() && PayloadClasses.hasContent(json)) {
             throw PayloadClasses.undecodable(type.getTypeName(), problem.get());
         }

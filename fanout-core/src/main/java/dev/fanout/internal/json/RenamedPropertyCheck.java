@@ -104,7 +104,7 @@ final class RenamedPropertyCheck {
                 && decoded instanceof List<?> after
                 && !before.isEmpty()
                 && !after.isEmpty()) {
-            compare(type, before.get(0), after.get(0));
+            compare(type, before.getFirst(), after.getFirst());
         } else if (stored instanceof Map<?, ?> before && decoded instanceof Map<?, ?> after) {
             List<Object> absent = new ArrayList<>();
             after.forEach((name, value) -> {

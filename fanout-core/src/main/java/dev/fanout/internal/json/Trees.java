@@ -29,26 +29,16 @@ final class Trees {
     }
 
     private static String write(@Nullable Object value, Codec codec) {
-        if (value instanceof String text) {
-            return quoted(text);
-        }
-        if (value == null
-                || value instanceof Boolean
-                || value instanceof Long
-                || value instanceof Integer
-                || value instanceof BigDecimal) {
-            return String.valueOf(value);
-        }
-        if (value instanceof Map<?, ?> map && map.keySet().stream().allMatch(String.class::isInstance)) {
-            return object(map.entrySet(), codec);
-        }
-        if (value instanceof Collection<?> collection) {
-            return array(collection, codec);
-        }
-        if (isNode(value.getClass())) {
-            return node(value, codec);
-        }
-        return codec instanceof MemberEncoder encoder ? encoder.encodeMember(value) : codec.encode(value);
+        return switch (value) {
+            case null -> "null";
+            case String text -> quoted(text);
+            case Boolean _, Long _, Integer _, BigDecimal _ -> value.toString();
+            case Map<?, ?> map
+            when map.keySet().stream().allMatch(String.class::isInstance) -> object(map.entrySet(), codec);
+            case Collection<?> collection -> array(collection, codec);
+            case Object node when isNode(node.getClass()) -> node(node, codec);
+            default -> codec instanceof MemberEncoder encoder ? encoder.encodeMember(value) : codec.encode(value);
+        };
     }
 
     private static String node(Object node, Codec codec) {

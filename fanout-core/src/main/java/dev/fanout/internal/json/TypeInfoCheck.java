@@ -108,26 +108,23 @@ final class TypeInfoCheck {
     }
 
     private static Stream<Class<?>> abstractClasses(Type type, Class<?> owner) {
-        if (type instanceof Class<?> plain) {
-            return plain.isArray()
-                    ? abstractClasses(plain.getComponentType(), owner)
-                    : Stream.<Class<?>>of(plain)
-                            .filter(one -> Modifier.isAbstract(one.getModifiers())
-                                    && !one.getPackageName().startsWith("java."));
-        }
-        if (type instanceof ParameterizedType generic) {
-            return Stream.concat(Stream.of(generic.getRawType()), Stream.of(generic.getActualTypeArguments()))
-                    .flatMap(part -> abstractClasses(part, owner));
-        }
-        if (type instanceof GenericArrayType array) {
-            return abstractClasses(array.getGenericComponentType(), owner);
-        }
-        if (type instanceof WildcardType wildcard) {
-            return abstractClasses(wildcard.getUpperBounds()[0], owner);
-        }
-        // The owner may bind a type variable of its superclass.
-        return owner.getGenericSuperclass() instanceof ParameterizedType parent
-                ? Stream.of(parent.getActualTypeArguments()).flatMap(part -> abstractClasses(part, Object.class))
-                : Stream.empty();
+        return switch (type) {
+            case Class<?> array when array.isArray() -> abstractClasses(array.getComponentType(), owner);
+            case Class<?> plain ->
+                Stream.<Class<?>>of(plain)
+                        .filter(one -> Modifier.isAbstract(one.getModifiers())
+                                && !one.getPackageName().startsWith("java."));
+            case ParameterizedType generic ->
+                Stream.concat(Stream.of(generic.getRawType()), Stream.of(generic.getActualTypeArguments()))
+                        .flatMap(part -> abstractClasses(part, owner));
+            case GenericArrayType array -> abstractClasses(array.getGenericComponentType(), owner);
+            case WildcardType wildcard -> abstractClasses(wildcard.getUpperBounds()[0], owner);
+            // The owner may bind a type variable of its superclass.
+            default ->
+                owner.getGenericSuperclass() instanceof ParameterizedType parent
+                        ? Stream.of(parent.getActualTypeArguments())
+                                .flatMap(part -> abstractClasses(part, Object.class))
+                        : Stream.empty();
+        };
     }
 }

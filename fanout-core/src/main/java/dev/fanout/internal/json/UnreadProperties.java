@@ -138,7 +138,7 @@ final class UnreadProperties<P> {
                     .filter(field -> property.type().isAssignableFrom(field.getType()))
                     .toList();
             if (named != null || !spare.isEmpty()) { // otherwise the getter computes its value
-                Field field = named == null && alike.size() == 1 ? alike.get(0) : named;
+                Field field = named == null && alike.size() == 1 ? alike.getFirst() : named;
                 boolean exact = named != null && named.getType() == property.type();
                 unread.add(new Unread<>(property.definition(), property.name(), field, exact));
             }
@@ -333,15 +333,19 @@ final class UnreadProperties<P> {
     /** Returns a form that compares numbers by value, and the elements of a set without order. */
     private Object plain(@Nullable Object content, boolean set) {
         Map<Object, Object> parts = new HashMap<>();
-        if (content instanceof Map<?, ?> members) {
-            members.forEach((name, member) -> parts.put(name, plain(member, false)));
-        } else if (content instanceof Iterable<?> elements) {
-            elements.forEach(one -> parts.put(set ? plain(one, false) : parts.size(), plain(one, false)));
-            parts.put(-1, parts.size()); // so that a shorter list has a new value
-        } else if (content instanceof Number number && Double.isFinite(number.doubleValue())) {
-            return new BigDecimal(number.toString()).stripTrailingZeros();
-        } else {
-            return Optional.ofNullable(content);
+        switch (content) {
+            case Map<?, ?> members -> members.forEach((name, member) -> parts.put(name, plain(member, false)));
+            case Iterable<?> elements -> {
+                elements.forEach(one -> parts.put(set ? plain(one, false) : parts.size(), plain(one, false)));
+                parts.put(-1, parts.size()); // so that a shorter list has a new value
+            }
+            case Number number
+            when Double.isFinite(number.doubleValue()) -> {
+                return new BigDecimal(number.toString()).stripTrailingZeros();
+            }
+            case null, default -> {
+                return Optional.ofNullable(content);
+            }
         }
         return parts;
     }

@@ -53,7 +53,7 @@ public final class LogCache {
             List<LogRecord> records, long bytes, @Nullable Object run) {
 
         long first() {
-            return records.get(0).position();
+            return records.getFirst().position();
         }
 
         boolean contains(LogRecord record) {
@@ -61,7 +61,7 @@ public final class LogCache {
         }
 
         long end() {
-            return records.get(records.size() - 1).position() + 1;
+            return records.getLast().position() + 1;
         }
     }
 
@@ -360,7 +360,7 @@ public final class LogCache {
         TreeMap<Long, CachedBatch> batches = cachedPartition(at).batches;
         List<LogRecord> rest = contiguousPrefix(records);
         while (!rest.isEmpty()) {
-            long first = rest.get(0).position();
+            long first = rest.getFirst().position();
             Map.Entry<Long, CachedBatch> before = batches.floorEntry(first);
             long covered =
                     before == null ? first : Math.max(first, before.getValue().end());

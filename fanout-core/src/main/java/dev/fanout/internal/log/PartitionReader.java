@@ -186,7 +186,7 @@ public final class PartitionReader {
         List<LogRecord> stored =
                 log.read(partition, record.position(), 1, 1, Duration.ZERO).records();
         return stored.isEmpty()
-                || (stored.get(0).position() == record.position() && !LogCache.isSame(record, stored.get(0)));
+                || (stored.getFirst().position() == record.position() && !LogCache.isSame(record, stored.getFirst()));
     }
 
     private boolean isStored(RecordId seen) {
@@ -197,9 +197,7 @@ public final class PartitionReader {
     }
 
     private static @Nullable RecordId last(Log.Batch batch) {
-        return batch.records().isEmpty()
-                ? null
-                : RecordId.of(batch.records().get(batch.records().size() - 1));
+        return batch.records().isEmpty() ? null : RecordId.of(batch.records().getLast());
     }
 
     /** Stops verifying the records before a position. */
@@ -259,7 +257,7 @@ public final class PartitionReader {
                 .takeWhile(one -> !one.committedAt().isAfter(published))
                 .toList();
         // MUST verify against the log: a record that a crash undid was published again later, and is not due yet.
-        if (!due.isEmpty() && !isStored(RecordId.of(due.get(due.size() - 1)))) {
+        if (!due.isEmpty() && !isStored(RecordId.of(due.getLast()))) {
             return readLog(position, limit, bytes);
         }
         return new Log.Batch(

@@ -112,7 +112,7 @@ public final class QueueItemEventCache {
             return claims.events(items);
         } catch (UnreadableException tooLarge) {
             if (items.size() == 1) {
-                unreadable.add(EventKey.of(items.get(0)));
+                unreadable.add(EventKey.of(items.getFirst()));
                 return new ArrayList<>();
             }
             int half = items.size() / 2;

@@ -28,7 +28,7 @@ final class ReplayedRecordMarker {
 
     /** Marks the records that the child received before its store was rebuilt. The input is in log order. */
     List<LogRecord> mark(List<LogRecord> records) {
-        if (records.isEmpty() || records.get(0).position() >= until) {
+        if (records.isEmpty() || records.getFirst().position() >= until) {
             return records;
         }
         Earlier earlier = cursors.earlier(

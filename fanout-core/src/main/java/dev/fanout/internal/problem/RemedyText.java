@@ -75,7 +75,7 @@ public final class RemedyText {
                 + " Unless it is a @FanoutHandler without stream, "
                 + (hosts.isEmpty()
                         ? "declare a new stream with `including(\"" + String.join("\", \"", names) + "\")`"
-                        : including(hosts.get(0).name(), names))
+                        : including(hosts.getFirst().name(), names))
                 + ", and let it read that";
     }
 

@@ -43,7 +43,7 @@ final class InstanceWithdrawalRouter {
 
     /** Loads the holders for the first record, and for some that follow. MUST precede that record's offers. */
     void load(List<LogRecord> records) {
-        if (!needsLoading(records.get(0))) {
+        if (!needsLoading(records.getFirst())) {
             return;
         }
         Set<Long> entities = new HashSet<>();

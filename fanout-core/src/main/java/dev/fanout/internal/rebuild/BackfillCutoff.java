@@ -82,8 +82,8 @@ final class BackfillCutoff {
      * entities.
      */
     void scan(List<Long> entities) {
-        versions.keySet().removeIf(entity -> entity < entities.get(0));
-        aheadOfParents.values().forEach(ahead -> ahead.keySet().removeIf(entity -> entity < entities.get(0)));
+        versions.keySet().removeIf(entity -> entity < entities.getFirst());
+        aheadOfParents.values().forEach(ahead -> ahead.keySet().removeIf(entity -> entity < entities.getFirst()));
         findInTransit(entities);
         readGates(entities.stream().filter(versions::containsKey).toList());
     }

@@ -45,7 +45,7 @@ public record DrillScheduler<T>(Storage<T> store, EngineConfig<T> engineConfig, 
     private static Duration every(String child, Inspectable<?> generations) {
         try {
             Duration every = generations.drillEvery();
-            return every.isZero() || every.isNegative() ? NEVER : every;
+            return every.isPositive() ? every : NEVER;
         } catch (RuntimeException broken) {
             LOG.warn("child={} has no drills: drillEvery() returned null or threw", child, broken);
             return NEVER;

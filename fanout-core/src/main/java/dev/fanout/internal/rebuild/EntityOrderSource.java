@@ -70,7 +70,7 @@ final class EntityOrderSource implements PageSource {
                 .filter(record -> !backfillCutoff.has(record))
                 .toList();
         compactionCheck.onPage(read.records(), backfilled);
-        long last = read.more() ? read.entity() : some.get(some.size() - 1).no();
+        long last = read.more() ? read.entity() : some.getLast().no();
         boolean goesOn = read.more() && !isLeftToCursor(last, read);
         long unread = read.more() && !goesOn ? unread(some, read) : 0;
         entities.removeIf(one -> one.no() < last || (one.no() == last && !goesOn));
@@ -100,7 +100,7 @@ final class EntityOrderSource implements PageSource {
         List<Numbered> names = history.entities(namesUpTo + 1, target.rebuild().lastEntity(), NAMES_PER_QUERY);
         namesUpTo = names.size() < NAMES_PER_QUERY
                 ? target.rebuild().lastEntity()
-                : names.get(names.size() - 1).no();
+                : names.getLast().no();
         names.stream().filter(one -> target.own().test(one.entity())).forEach(entities::add);
     }
 

@@ -121,9 +121,7 @@ public final class GenerationComparison {
                 }
             }
             compared += page.size();
-            next = page.size() < PAGE
-                    ? lastEntity + 1
-                    : page.get(page.size() - 1).no() + 1;
+            next = page.size() < PAGE ? lastEntity + 1 : page.getLast().no() + 1;
             return false;
         }
         if (replay == Replay.IN_APPEND_ORDER
@@ -179,7 +177,7 @@ public final class GenerationComparison {
         while (!due.isEmpty() && !entities.isEmpty()) {
             due.forEach(record -> entities.remove(record.entityNo()));
             inTransit = true;
-            long position = due.get(due.size() - 1).position() + 1;
+            long position = due.getLast().position() + 1;
             due = log.read(partition, position, PAGE, BYTES, serving.delay()).records();
         }
     }

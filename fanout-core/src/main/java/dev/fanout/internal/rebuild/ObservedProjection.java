@@ -22,12 +22,12 @@ record ObservedProjection<T>(ChildSpec<T> target, BiConsumer<Event, Outcome> obs
 
     @Override
     public Outcome apply(Event event) throws Exception {
-        return apply(List.of(event)).get(0);
+        return apply(List.of(event)).getFirst();
     }
 
     @Override
     public Outcome apply(Event event, T tx) throws Exception {
-        return apply(List.of(event), tx).get(0);
+        return apply(List.of(event), tx).getFirst();
     }
 
     @Override

@@ -65,14 +65,14 @@ final class FrontierTracker {
         List<Placed> placed = publication.placed();
         List<Gap> open = new ArrayList<>(gaps);
         if (!placed.isEmpty()) {
-            long top = placed.get(placed.size() - 1).id();
+            long top = placed.getLast().id();
             if (top > mark) {
                 open.add(new Gap(mark + 1, top, UNKNOWN));
                 mark = top;
             }
             open = without(open, placed);
         }
-        long visibleUpTo = full ? placed.get(placed.size() - 1).id() : Long.MAX_VALUE;
+        long visibleUpTo = full ? placed.getLast().id() : Long.MAX_VALUE;
         gaps = merged(stillOpen(open, publication, visibleUpTo));
     }
 

@@ -149,7 +149,7 @@ final class PollScheduler {
         boolean batched = pollState == PollState.AWAKE || begun - lastRows < FIRST_BACKOFF.toNanos();
         long commits = batched ? Math.max(1, Math.min(rows, transaction - lastTransaction - 1)) : 1;
         // A publication counts as 1 to 5 ms, so that a fast server also batches, and one stall does not count as load.
-        double cost = Math.max(1e6, Math.min((double) (now - begun), 5e6));
+        double cost = Math.clamp((double) (now - begun), 1e6, 5e6);
         load = Math.min(2 * WAKE_SHARE, load * decay(now) + commits * cost / window);
         rate = Math.min(2 * FULL_RATE, rate * decay(now) + commits * 1e9 / window);
         // The count starts once the relay pauses. An empty poll restarts it, because sparse traffic has single commits

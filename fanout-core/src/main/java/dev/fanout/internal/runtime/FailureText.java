@@ -164,11 +164,11 @@ public final class FailureText {
                 informative.add(link);
             }
         }
-        Link outer = informative.isEmpty() ? links.get(0) : informative.get(0);
+        Link outer = informative.isEmpty() ? links.getFirst() : informative.getFirst();
         if (informative.size() <= 1) {
             return rootLine(outer, MAX_LEADING);
         }
-        Link root = informative.get(informative.size() - 1);
+        Link root = informative.getLast();
         if (!(outer.exception() instanceof FanoutException)) {
             return rootLine(root, MAX_LEADING) + " (wrapped in " + line(outer, MAX_TRAILING) + ")";
         }

@@ -239,6 +239,6 @@ public final class PoolLimiter {
             return holders < Math.max(1, state.size() - 1);
         }
         int free = state.size() - Math.max(holders, state.active() + state.waiting() + waking);
-        return free > Math.max(0, Math.min(2, (free + holders) / 2));
+        return free > Math.clamp((free + holders) / 2, 0, 2);
     }
 }

@@ -37,7 +37,7 @@ public final class Throwables {
             for (String message :
                     List.of(Objects.toString(link.getMessage(), ""), JacksonExceptionRedactor.originalMessage(link))) {
                 if (!message.isEmpty() && text.contains(message)) {
-                    String description = JacksonExceptionRedactor.describe(fromJackson.get(0));
+                    String description = JacksonExceptionRedactor.describe(fromJackson.getFirst());
                     // A CodecException already holds the description, which may include a harmless message.
                     return description.contains(message) ? text : text.replace(message, description);
                 }

@@ -117,10 +117,12 @@ public interface Repartitioning {
      * @throws IllegalArgumentException if the instance would need such a record
      */
     static void checkStart(InstanceSpec instance, Instant last, boolean retained) {
-        Start start = instance.start();
-        if (start instanceof Start.Since since
-                ? !since.moment().isAfter(last)
-                : start instanceof Start.Beginning && retained) {
+        boolean isEarlier = switch (instance.start()) {
+            case Start.Since(Instant moment) -> !moment.isAfter(last);
+            case Start.Beginning _ -> retained;
+            case Start.Tail _ -> false;
+        };
+        if (isEarlier) {
             throw new IllegalArgumentException("instance '" + instance.id() + "' would start before its stream was"
                     + " repartitioned, and the queue no longer reads the earlier partitions: start it at the tail, or"
                     + " at a time after " + last);

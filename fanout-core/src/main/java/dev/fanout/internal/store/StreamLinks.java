@@ -4,7 +4,6 @@ package dev.fanout.internal.store;
 import dev.fanout.StartRefusedException;
 import dev.fanout.internal.store.Declaration.Child;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -67,9 +66,9 @@ final class StreamLinks {
         for (String at = child.stream(); at != null && path.size() <= parents.size() + 1; at = parents.get(at)) {
             path.add(at);
             if (at.equals(child.target())) {
-                Collections.reverse(path);
-                throw new StartRefusedException("streams form a cycle with what is stored: " + String.join(" -> ", path)
-                        + "; a record would be forwarded endlessly: streams form a tree");
+                throw new StartRefusedException(
+                        "streams form a cycle with what is stored: " + String.join(" -> ", path.reversed())
+                                + "; a record would be forwarded endlessly: streams form a tree");
             }
         }
     }

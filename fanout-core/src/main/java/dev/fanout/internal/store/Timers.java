@@ -62,7 +62,7 @@ public interface Timers<T> {
         }
 
         public boolean deletes() {
-            return append.events().get(append.events().size() - 1).deleted();
+            return append.events().getLast().deleted();
         }
     }
 

@@ -260,7 +260,7 @@ final class LocalSubscription implements Subscription {
     public boolean stop(Duration timeout) {
         long nanos = AsyncCalls.nanos(Objects.requireNonNull(timeout, "timeout"));
         config.beforeWait().run();
-        CompletableFuture<Void> unused = end();
+        var _ = end();
         onStop.accept(this);
         if (ended.isDone() || platform.isInside() || platform.await(ended, nanos)) {
             return ended.isDone();

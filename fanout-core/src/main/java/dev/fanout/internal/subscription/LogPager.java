@@ -84,8 +84,8 @@ final class LogPager {
         long next = from.next(partition);
         List<LogRecord> records = next == 0 ? query(at, 0, limit, bytes) : query(at, next - 1, limit + 1, bytes);
         long previousAt = 0;
-        if (records != null && !records.isEmpty() && records.get(0).position() < next) {
-            previousAt = StreamPosition.micros(records.get(0).committedAt());
+        if (records != null && !records.isEmpty() && records.getFirst().position() < next) {
+            previousAt = StreamPosition.micros(records.getFirst().committedAt());
             if (previousAt > from.bound(partition)) {
                 return new Page(List.of(), Gap.RESTORE);
             }

@@ -69,7 +69,7 @@ final class ResumeTokens {
             }
             PartitionSet set = snapshot.set((int) index);
             long[] next = new long[set.size()];
-            Arrays.setAll(next, unused -> getVarint(bytes));
+            Arrays.setAll(next, _ -> getVarint(bytes));
             long[] bounds = new long[set.size()];
             Arrays.fill(bounds, bound);
             int expected = checksum(bytes);

@@ -169,7 +169,7 @@ public final class Subscriptions {
         CompletableFuture<Void> unusedReader = running.reading().stop();
         CompletableFuture<Void> unusedReporter = running.reporting().stop().thenRun(() -> {
             if (running.reporter().hasReported()) {
-                CompletableFuture<Boolean> unused = AsyncCalls.submit(platform, () -> {
+                CompletableFuture<Boolean> _ = AsyncCalls.submit(platform, () -> {
                     running.reporter().finish();
                     return true;
                 });

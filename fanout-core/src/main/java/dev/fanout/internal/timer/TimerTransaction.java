@@ -64,7 +64,7 @@ public final class TimerTransaction<T> {
                 onBatchFailed.accept(
                         batch.claimed.stream().map(due -> due.timer().key()).toList());
             } else if (batch.claimed.size() == 1) {
-                timers.postpone(List.of(retry(batch.claimed.get(0), failure, timers.isLockConflict(failure))));
+                timers.postpone(List.of(retry(batch.claimed.getFirst(), failure, timers.isLockConflict(failure))));
             }
             if (failure instanceof StoreUnavailableException || batch.claimed.isEmpty()) {
                 throw failure;

@@ -5,7 +5,6 @@ import dev.fanout.ChildSpec;
 import dev.fanout.StartRefusedException;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -54,7 +53,6 @@ public final class StreamTreeValidator {
         List<String> path = new ArrayList<>(upwards);
         path = new ArrayList<>(path.subList(path.indexOf(again), path.size()));
         path.add(again);
-        Collections.reverse(path);
-        return String.join(" -> ", path);
+        return String.join(" -> ", path.reversed());
     }
 }

@@ -87,7 +87,7 @@ public record UpstreamChain(String root, List<Link> links) {
     /** Returns the filters from the root down, so that no filter sees an event that an upstream filter rejects. */
     public List<ChildFilter> filters() {
         List<ChildFilter> filters = new ArrayList<>();
-        links.stream().map(Link::childFilter).filter(one -> !one.acceptsAll()).forEach(one -> filters.add(0, one));
+        links.stream().map(Link::childFilter).filter(one -> !one.acceptsAll()).forEach(one -> filters.addFirst(one));
         return filters;
     }
 
@@ -95,7 +95,7 @@ public record UpstreamChain(String root, List<Link> links) {
     public ChildFilter childFilter() {
         List<ChildFilter> filters = filters();
         if (filters.size() <= 1) {
-            return filters.isEmpty() ? ChildFilter.ALL : filters.get(0);
+            return filters.isEmpty() ? ChildFilter.ALL : filters.getFirst();
         }
         return ChildFilter.allOf(filters);
     }
@@ -103,7 +103,7 @@ public record UpstreamChain(String root, List<Link> links) {
     /** Returns the stream that a child's events are appended to: its own stream, or that stream's topmost ancestor. */
     public static int rootStream(Layout layout, Layout.Attachment child) {
         List<Layout.Attachment> upstream = upstream(layout, child);
-        return (upstream.isEmpty() ? child : upstream.get(0)).stream();
+        return (upstream.isEmpty() ? child : upstream.getFirst()).stream();
     }
 
     /** Returns the attached children that forward events to a child's stream, from the root down. */
@@ -111,7 +111,7 @@ public record UpstreamChain(String root, List<Link> links) {
         List<Layout.Attachment> upstream = new ArrayList<>();
         Optional<Layout.Attachment> parent = layout.stream(child.stream()).flatMap(layout::feeding);
         while (parent.isPresent()) {
-            upstream.add(0, parent.get());
+            upstream.addFirst(parent.get());
             parent = layout.stream(parent.get().stream()).flatMap(layout::feeding);
         }
         return upstream;

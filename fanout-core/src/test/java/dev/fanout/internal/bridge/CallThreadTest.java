@@ -33,8 +33,6 @@ import java.util.concurrent.SynchronousQueue;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Named;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledForJreRange;
-import org.junit.jupiter.api.condition.JRE;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -141,7 +139,6 @@ class CallThreadTest {
     }
 
     @Test
-    @EnabledForJreRange(min = JRE.JAVA_21)
     void closing_an_executor_cancels_its_tasks_and_has_noticed() throws Exception {
         ExecutorService executor = Executors.newSingleThreadExecutor();
         CountDownLatch running = new CountDownLatch(1);
@@ -151,7 +148,7 @@ class CallThreadTest {
         });
         running.await();
 
-        assertThat(givesUp(((AutoCloseable) executor)::close)).isTrue();
+        assertThat(givesUp(executor::close)).isTrue();
     }
 
     private static void catchInterrupt() {

@@ -38,7 +38,7 @@ class InventedValuesTest {
     }
 
     private static <P> P upcast(Codec codec, String old, String json, Class<P> type) {
-        return StoredValuesTest.upcast(codec, old, Upcaster.ofJson("sent", 1, unused -> json))
+        return StoredValuesTest.upcast(codec, old, Upcaster.ofJson("sent", 1, _ -> json))
                 .as(type);
     }
 

@@ -86,7 +86,7 @@ class MovedValuesTest {
 
     /** Decodes the upcast of one document to another. Each {@code @} stands for the fields that an order sets itself. */
     private static <P> P decode(Codec codec, String old, String now, Class<P> type) {
-        return upcast(codec, json(old), Upcaster.ofJson("sent", 1, unused -> json(now)))
+        return upcast(codec, json(old), Upcaster.ofJson("sent", 1, _ -> json(now)))
                 .as(type);
     }
 

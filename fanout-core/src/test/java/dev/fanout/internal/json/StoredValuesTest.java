@@ -183,7 +183,7 @@ class StoredValuesTest {
             Product product = new Product();
             product.id = id;
             product.name = name;
-            return BY_ID.computeIfAbsent(id, unused -> product);
+            return BY_ID.computeIfAbsent(id, _ -> product);
         }
     }
 

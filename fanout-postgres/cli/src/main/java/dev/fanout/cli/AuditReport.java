@@ -85,7 +85,7 @@ final class AuditReport {
         Status status = EngineAccess.lag(session.fanout());
         List<Status.Problem> problems = problems(status, List.of(audit));
         List<String> lines = table(List.of(audit));
-        lines.add(0, message);
+        lines.addFirst(message);
         if (!problems.isEmpty()) {
             lines.add("next: " + session.command("audit show", audit.name()));
         }

@@ -74,7 +74,7 @@ final class Cli {
 
     private Exit execute(ParseResult parsed, Session session) {
         List<CommandLine> path = parsed.asCommandLineList();
-        CommandLine command = path.get(path.size() - 1);
+        CommandLine command = path.getLast();
         if (parsed.isVersionHelpRequested()) {
             String version =
                     Objects.requireNonNullElse(Cli.class.getPackage().getImplementationVersion(), "unpackaged");
@@ -93,35 +93,28 @@ final class Cli {
     }
 
     private static CommandFailure explain(RuntimeException e) {
-        if (e instanceof CommandFailure failure) {
-            return failure;
-        }
-        if (e instanceof UnmatchedArgumentException unmatched) {
-            return CommandFailure.usage(describe(unmatched), seeHelp(unmatched));
-        }
         String message = String.valueOf(e.getMessage());
-        if (e instanceof ParameterException invalid) {
-            return CommandFailure.usage(message, seeHelp(invalid));
-        }
-        if (e instanceof StoreUnavailableException) {
-            return new CommandFailure(Exit.UNREACHABLE, message, "Repeat the command when the database is available.");
-        }
-        if (e instanceof UnknownChildException) {
-            return new CommandFailure(Exit.FAILED, message, "The status command lists the attached children.");
-        }
-        if (e instanceof FanoutException
-                || e instanceof IllegalArgumentException
-                || e instanceof IllegalStateException) {
-            boolean fromServer = e.getCause() instanceof SQLException;
-            return new CommandFailure(
-                    Exit.FAILED, message, fromServer ? "The doctor command checks the role and the server." : "");
-        }
-        return new CommandFailure(Exit.FAILED, e.toString(), "Repeat the command with --verbose for the stack trace.");
+        return switch (e) {
+            case CommandFailure failure -> failure;
+            case UnmatchedArgumentException unmatched -> CommandFailure.usage(describe(unmatched), seeHelp(unmatched));
+            case ParameterException invalid -> CommandFailure.usage(message, seeHelp(invalid));
+            case StoreUnavailableException _ ->
+                new CommandFailure(Exit.UNREACHABLE, message, "Repeat the command when the database is available.");
+            case UnknownChildException _ ->
+                new CommandFailure(Exit.FAILED, message, "The status command lists the attached children.");
+            case FanoutException _, IllegalArgumentException _, IllegalStateException _ -> {
+                boolean fromServer = e.getCause() instanceof SQLException;
+                yield new CommandFailure(
+                        Exit.FAILED, message, fromServer ? "The doctor command checks the role and the server." : "");
+            }
+            default ->
+                new CommandFailure(Exit.FAILED, e.toString(), "Repeat the command with --verbose for the stack trace.");
+        };
     }
 
     /** Quotes only the name of a command or a long option, because any other argument may be a password. */
     private static String describe(UnmatchedArgumentException e) {
-        String first = e.getUnmatched().isEmpty() ? "" : e.getUnmatched().get(0);
+        String first = e.getUnmatched().isEmpty() ? "" : e.getUnmatched().getFirst();
         String name = first.split("=", 2)[0];
         if (name.matches("--[a-z-]+")) {
             return "unknown option " + name;
@@ -133,7 +126,7 @@ final class Cli {
             return "too many arguments";
         }
         List<String> similar = e.getSuggestions();
-        return "unknown command" + (similar.isEmpty() ? "" : "; the closest is " + similar.get(0));
+        return "unknown command" + (similar.isEmpty() ? "" : "; the closest is " + similar.getFirst());
     }
 
     private static String seeHelp(ParameterException e) {

@@ -96,7 +96,7 @@ final class DoctorCommand implements Action {
         if (worstFirst.isEmpty()) {
             return Exit.OK;
         }
-        return worstFirst.get(0).severity() == Doctor.Severity.ERROR ? Exit.CRITICAL : Exit.WARNING;
+        return worstFirst.getFirst().severity() == Doctor.Severity.ERROR ? Exit.CRITICAL : Exit.WARNING;
     }
 
     /** Returns what {@code fanout status} reports, or empty where that command fails. The doctor then finds the cause. */

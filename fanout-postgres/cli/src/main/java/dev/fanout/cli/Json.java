@@ -64,28 +64,27 @@ final class Json {
     }
 
     private static void write(JsonGenerator generator, Object value) {
-        if (value instanceof Map<?, ?> map) {
-            generator.writeStartObject();
-            map.forEach((name, field) -> write(generator.writeName(name.toString()), field));
-            generator.writeEndObject();
-        } else if (value instanceof Collection<?> elements) {
-            generator.writeStartArray();
-            elements.forEach(element -> write(generator, element));
-            generator.writeEndArray();
-        } else if (value instanceof Optional<?> optional) {
-            optional.ifPresentOrElse(present -> write(generator, present), generator::writeNull);
-        } else if (value instanceof EntityRef entity) {
-            write(generator, object("tenant", entity.tenant(), "type", entity.type(), "id", entity.id()));
-        } else if (value instanceof Payload payload) {
-            generator.writeRawValue(oneLine(payload));
-        } else if (value instanceof Duration duration) {
-            generator.writeNumber(duration.toMillis());
-        } else if (value instanceof Number number) {
-            generator.writeNumber(number.longValue());
-        } else if (value instanceof Boolean flag) {
-            generator.writeBoolean(flag);
-        } else {
-            generator.writeString(value instanceof Enum<?> constant ? Text.label(constant) : value.toString());
+        switch (value) {
+            case Map<?, ?> map -> {
+                generator.writeStartObject();
+                map.forEach((name, field) -> write(generator.writeName(name.toString()), field));
+                generator.writeEndObject();
+            }
+            case Collection<?> elements -> {
+                generator.writeStartArray();
+                elements.forEach(element -> write(generator, element));
+                generator.writeEndArray();
+            }
+            case Optional<?> optional ->
+                optional.ifPresentOrElse(present -> write(generator, present), generator::writeNull);
+            case EntityRef entity ->
+                write(generator, object("tenant", entity.tenant(), "type", entity.type(), "id", entity.id()));
+            case Payload payload -> generator.writeRawValue(oneLine(payload));
+            case Duration duration -> generator.writeNumber(duration.toMillis());
+            case Number number -> generator.writeNumber(number.longValue());
+            case Boolean flag -> generator.writeBoolean(flag);
+            default ->
+                generator.writeString(value instanceof Enum<?> constant ? Text.label(constant) : value.toString());
         }
     }
 

@@ -53,15 +53,8 @@ public final class Main {
         System.setProperty("org.slf4j.simpleLogger.showThreadName", "false");
     }
 
-    /** JDK 22 to 24 return a console without a terminal. {@code Console.isTerminal()} exists since JDK 22. */
-    @SuppressWarnings("SystemConsoleNull")
     private static boolean isInteractive() {
         Console console = System.console();
-        try {
-            return console != null
-                    && (Boolean) Console.class.getMethod("isTerminal").invoke(console);
-        } catch (ReflectiveOperationException olderJdk) {
-            return true;
-        }
+        return console != null && console.isTerminal();
     }
 }

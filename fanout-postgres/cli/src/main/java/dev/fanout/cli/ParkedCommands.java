@@ -149,7 +149,7 @@ final class ParkedCommands {
                 lines.add("");
                 lines.add("Next: "
                         + session.command(
-                                "parked list", String.valueOf(causes.get(0).get("child"))));
+                                "parked list", String.valueOf(causes.getFirst().get("child"))));
             } else if (instance != null) {
                 lines.add("Nothing is parked.");
             }
@@ -242,7 +242,7 @@ final class ParkedCommands {
                             + session.command(
                                     "parked list" + selected + " --limit=" + limit + " --from=" + Text.shellWord(next),
                                     name)));
-            EntityRef first = page.entities().get(0).entity();
+            EntityRef first = page.entities().getFirst().entity();
             lines.add("Details:       " + command(session, "show", name, instance, first));
             lines.add(requeueLabel(page.entities().stream().map(outlooks).toList())
                     + (instance != null

@@ -275,12 +275,12 @@ final class QueueCommands {
                 lines.add("There are more items. Raise --limit.");
             }
             if (!causes.isEmpty() && selection.id == null && (causes.size() > 1 || selection.cause != null)) {
-                String key = causes.get(0).key();
+                String key = causes.getFirst().key();
                 lines.add("To requeue the first cause: " + selection.command(session, "requeue", key));
                 lines.add("To discard the first cause: " + selection.command(session, "discard", key));
             }
             if (!items.isEmpty() && !selection.isPartial()) {
-                Queue.Item first = items.get(0).item();
+                Queue.Item first = items.getFirst().item();
                 String ofFirst = Text.tenantOption(first.tenant());
                 boolean several = items.stream()
                         .map(Queue.Dead::item)

@@ -67,7 +67,7 @@ final class ResolveCommand implements Action {
         }
         session.output()
                 .result(
-                        Json.object("kind", kind, all ? "subjects" : "subject", all ? subjects : subjects.get(0)),
+                        Json.object("kind", kind, all ? "subjects" : "subject", all ? subjects : subjects.getFirst()),
                         "Resolved " + (all ? name : "the problem") + ". It returns if a node reports it again.");
         return Exit.OK;
     }

@@ -30,13 +30,12 @@ final class Table {
     }
 
     static String format(Object cell) {
-        if (cell instanceof Duration duration) {
-            return Units.duration(duration);
-        }
-        if (cell instanceof Instant instant) {
-            return Text.time(instant);
-        }
-        return cell instanceof Enum<?> constant ? Text.label(constant) : cell.toString();
+        return switch (cell) {
+            case Duration duration -> Units.duration(duration);
+            case Instant instant -> Text.time(instant);
+            case Enum<?> constant -> Text.label(constant);
+            default -> cell.toString();
+        };
     }
 
     /** Returns a modifiable list of the lines, or of the given text if there are no rows. */

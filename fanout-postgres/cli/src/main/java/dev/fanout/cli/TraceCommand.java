@@ -206,7 +206,7 @@ final class TraceCommand implements Action {
             }
         }
         List<String> lines = table.linesOr("");
-        lines.add(0, "");
+        lines.addFirst("");
         return lines.size() > 2 ? lines : List.of();
     }
 

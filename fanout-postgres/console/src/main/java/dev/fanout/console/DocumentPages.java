@@ -74,7 +74,7 @@ final class DocumentPages {
         } else if (status.failing() > 0) {
             return Badge.bad("Failing");
         } else if (!problems.isEmpty()) {
-            return Problems.badge(problems.get(0));
+            return Problems.badge(problems.getFirst());
         } else if (snapshot.children().stream()
                 .anyMatch(child ->
                         child.name().equals(status.name() + ".refresher") && child.is(Children.State.DETACHED))) {

@@ -106,8 +106,10 @@ final class OverviewPage {
             return parked.isEmpty()
                     ? null
                     : new Model()
-                            .with("entity", exchange.entityLink(parked.get(0).entity()))
-                            .with("version", parked.get(0).version())
+                            .with(
+                                    "entity",
+                                    exchange.entityLink(parked.getFirst().entity()))
+                            .with("version", parked.getFirst().version())
                             .with("others", parked.size() > 1);
         } catch (UnknownChildException detachedSinceTheSnapshot) {
             return null;

@@ -30,8 +30,8 @@ final class Problems {
         }
         List<Problem> problems = snapshot.problemsOf(child.name());
         if (!problems.isEmpty()) {
-            Badge worst = badge(problems.get(0));
-            boolean hidesPause = problems.get(0).severity() == Status.Severity.ERROR
+            Badge worst = badge(problems.getFirst());
+            boolean hidesPause = problems.getFirst().severity() == Status.Severity.ERROR
                     && problems.stream()
                             .skip(1)
                             .anyMatch(problem -> problem.kind().equals("paused"));

@@ -238,7 +238,7 @@ public final class DocumentStream {
      */
     public long confirmDeletions() {
         return context.call(tx -> Sql.query(tx, context.sql().get("confirm-deletions"), row -> row.getLong(1), name()))
-                .get(0);
+                .getFirst();
     }
 
     /**

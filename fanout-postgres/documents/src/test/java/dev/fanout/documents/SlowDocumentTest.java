@@ -29,7 +29,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Checks which load failures are attributed to a document. */
 @FanoutTest
 @Tag("long")
-@Tag("java17")
 class SlowDocumentTest {
 
     private static final String SLEEPING = "pg_sleep(n)::text || name";

@@ -17,7 +17,7 @@ public final class NamedStatement extends Parameters implements AutoCloseable {
 
     /** Binds a stream. It can be read only once, so its name must occur once. */
     public void setStream(String name, InputStream bytes, int length) throws SQLException {
-        statement.setBinaryStream(indexes(name).get(0), bytes, length);
+        statement.setBinaryStream(indexes(name).getFirst(), bytes, length);
     }
 
     public void setFetchSize(int rows) throws SQLException {

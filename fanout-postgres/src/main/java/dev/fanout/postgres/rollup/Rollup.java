@@ -94,7 +94,7 @@ public final class Rollup implements TransactionalProjection<Connection> {
 
     @Override
     public Outcome apply(Event event, Connection tx) throws SQLException {
-        return apply(List.of(event), tx).get(0);
+        return apply(List.of(event), tx).getFirst();
     }
 
     @Override

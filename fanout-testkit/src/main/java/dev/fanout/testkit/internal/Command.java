@@ -50,7 +50,7 @@ public final class Command {
     }
 
     private static void killAfter(Duration limit, Process process) {
-        var unused = process.onExit()
+        var _ = process.onExit()
                 .orTimeout(limit.toMillis(), TimeUnit.MILLISECONDS)
                 .whenComplete((ended, late) -> {
                     if (late != null) {

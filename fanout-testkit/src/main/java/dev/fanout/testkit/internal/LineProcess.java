@@ -124,7 +124,7 @@ public final class LineProcess {
     /** Waits until everything that it wrote has been read. */
     public void awaitEndOfOutput() {
         try {
-            reader.join(Duration.ofSeconds(10).toMillis());
+            reader.join(Duration.ofSeconds(10));
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }

@@ -119,7 +119,7 @@ final class AppendPlan {
         OptionalLong source = append.sourceVersion().isPresent()
                 ? append.sourceVersion()
                 : before.map(EntityTable.EntityRow::sourceVersion).orElse(OptionalLong.empty());
-        boolean deleted = append.events().get(append.events().size() - 1).deleted();
+        boolean deleted = append.events().getLast().deleted();
         return new EntityTable.EntityRow(no, version, source, state(append, before, deleted), deleted);
     }
 
@@ -148,7 +148,7 @@ final class AppendPlan {
     /** Builds the result returned to a later append with the same idempotency key. */
     private static Result.Repeated repeat(List<NewEvent> events, long versionBefore) {
         Set<Integer> streams =
-                events.get(0).routes().stream().map(Route::stream).collect(Collectors.toSet());
+                events.getFirst().routes().stream().map(Route::stream).collect(Collectors.toSet());
         List<Appended.Id> ids = IntStream.range(0, events.size())
                 .mapToObj(i -> new Appended.Id(events.get(i).id(), versionBefore + i + 1))
                 .toList();

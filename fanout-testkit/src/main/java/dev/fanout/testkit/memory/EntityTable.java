@@ -156,7 +156,7 @@ final class EntityTable {
 
     private boolean isOf(EventRow event, IdempotencyKey key) {
         Result.Repeated append = keys.get(key);
-        return append != null && append.events().get(0).version() == event.version();
+        return append != null && append.events().getFirst().version() == event.version();
     }
 
     /** Replaces the content of an entity's events, and deletes its idempotency keys. */
@@ -249,7 +249,7 @@ final class EntityTable {
     Page page(List<Long> entities, long after, Predicate<EventRow> inStream, int limit, long bytes, Codec codec) {
         List<EventRow> all = new ArrayList<>();
         for (long no : entities) {
-            long from = no == entities.get(0) ? after : 0;
+            long from = no == entities.getFirst() ? after : 0;
             history(no).stream().filter(event -> event.version() > from).forEach(all::add);
         }
         List<LogRecord> records = new ArrayList<>();

@@ -115,7 +115,7 @@ final class GainTable {
     }
 
     private Set<Integer> roots(Attachment child) {
-        return database.inclusions.roots(MemoryInclusions.path(database.layout.layout(), child).get(0).stream());
+        return database.inclusions.roots(MemoryInclusions.path(database.layout.layout(), child).getFirst().stream());
     }
 
     private void add(Stored stored, boolean atTail, boolean addsRoots) {
@@ -154,7 +154,7 @@ final class GainTable {
                 List.copyOf(database.layout.filters.all(child.child())),
                 List.of());
         List<Row> all = new ArrayList<>(atTail ? List.of() : of(child));
-        int root = MemoryInclusions.path(layout, child).get(0).stream();
+        int root = MemoryInclusions.path(layout, child).getFirst().stream();
         all.add(new Row(gain, upTo, cursors, ahead(new Row(gain, upTo, cursors, Set.of()), child, root)));
         put(child.child(), all);
     }

@@ -569,7 +569,7 @@ final class LayoutTable {
                     && one.state() == State.DETACHED
                     && child.target().isEmpty()
                     && !child.kind().equals(Kind.QUEUE.name())) {
-                put(one, AttachmentCopies.moved(child, sources.get(0)));
+                put(one, AttachmentCopies.moved(child, sources.getFirst()));
             }
         }
     }

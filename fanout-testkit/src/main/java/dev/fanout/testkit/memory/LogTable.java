@@ -169,7 +169,7 @@ final class LogTable {
     /** Returns the entities that have records at or after a position. */
     Ahead ahead(StreamPartition at, long position, int limit) {
         List<LogRow> rows = from(at, position).stream().limit(limit).toList();
-        long next = rows.isEmpty() ? position : rows.get(rows.size() - 1).position() + 1;
+        long next = rows.isEmpty() ? position : rows.getLast().position() + 1;
         return new Ahead(EventRow.lowest(rows.stream().map(LogRow::event)), next);
     }
 

@@ -42,7 +42,7 @@ final class MemoryErasures implements Erasures {
     @Override
     public Batch erase(List<EntityRef> entities) {
         try (MemoryTransaction tx = nodeConnection.read(database::begin)) {
-            return nodeConnection.read(() -> new Batch(1, erase(tx, entities.get(0)) ? 1 : 0));
+            return nodeConnection.read(() -> new Batch(1, erase(tx, entities.getFirst()) ? 1 : 0));
         }
     }
 

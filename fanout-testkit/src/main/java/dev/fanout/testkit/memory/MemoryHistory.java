@@ -489,9 +489,9 @@ final class MemoryHistory extends MemoryHistoryPolicies {
             return versions.isEmpty()
                     ? Optional.empty()
                     : Optional.of(new Routed(
-                            events.get(0).entityNo(),
+                            events.getFirst().entityNo(),
                             versions,
-                            all.size() < limit ? 0 : events.get(0).version()));
+                            all.size() < limit ? 0 : events.getFirst().version()));
         });
     }
 

@@ -144,7 +144,7 @@ abstract class MemoryHistoryPolicies implements History {
         List<EventRow> inStream = tables.entities.history(entity).stream()
                 .filter(event -> tables.inclusions.has(stream, event))
                 .toList();
-        long end = inStream.isEmpty() ? 1 : inStream.get(inStream.size() - 1).version();
+        long end = inStream.isEmpty() ? 1 : inStream.getLast().version();
         while (tables.entities.event(entity, end - 1).isPresent()) {
             end--;
         }
@@ -156,8 +156,8 @@ abstract class MemoryHistoryPolicies implements History {
         }
         Map<String, Long> types = new HashMap<>();
         later.forEach(event -> types.put(event.facts().type(), event.version()));
-        return Optional.of(
-                new Gap(end, types, tables.erasures.types(later.get(0).entity().type())));
+        return Optional.of(new Gap(
+                end, types, tables.erasures.types(later.getFirst().entity().type())));
     }
 
     @Override

@@ -107,7 +107,7 @@ record MemoryInclusions(MemoryDatabase database, NodeConnection nodeConnection, 
         Layout layout = database.layout.layout();
         if (database.rebuilds.running().stream()
                 .flatMap(rebuild -> layout.attachment(rebuild.child()).stream())
-                .anyMatch(child -> path(layout, child).get(0).stream() == stream)) {
+                .anyMatch(child -> path(layout, child).getFirst().stream() == stream)) {
             return false;
         }
         Row row = database.inclusions.of(stream);
@@ -131,7 +131,7 @@ record MemoryInclusions(MemoryDatabase database, NodeConnection nodeConnection, 
     static void skipToBoundary(MemoryDatabase database, Attachment child) {
         Layout layout = database.layout.layout();
         long boundary =
-                database.inclusions.of(path(layout, child).get(0).stream()).boundary();
+                database.inclusions.of(path(layout, child).getFirst().stream()).boundary();
         partitions(layout, child)
                 .forEach(at -> before(database, child, at, boundary)
                         .forEach(position -> database.cursors.attach(child, at.partition(), position + 1)));
@@ -141,7 +141,7 @@ record MemoryInclusions(MemoryDatabase database, NodeConnection nodeConnection, 
     static void checkIncluded(MemoryDatabase database, Attachment backfilled) {
         Layout layout = database.layout.layout();
         List<Attachment> path = path(layout, backfilled);
-        Row row = database.inclusions.of(path.get(0).stream());
+        Row row = database.inclusions.of(path.getFirst().stream());
         for (Attachment child : row.sources().isEmpty() ? List.<Attachment>of() : path) {
             if (row.isPending()
                     || isInFormerLog(database, child)

@@ -137,9 +137,9 @@ record MemoryItemRetries(MemoryDatabase database, NodeConnection nodeConnection)
                         failed.size(),
                         Duration.between(
                                 Collections.max(
-                                        List.of(since, failed.get(0).item().since())),
+                                        List.of(since, failed.getFirst().item().since())),
                                 now),
-                        failed.get(0).cause()));
+                        failed.getFirst().cause()));
     }
 
     @Override

@@ -759,7 +759,7 @@ final class ParkedTable {
                 .collect(Collectors.groupingBy(ParkedRow::causeKey, LinkedHashMap::new, Collectors.toList()));
         return groups.entrySet().stream()
                 .map(group -> {
-                    ParkedRow oldest = group.getValue().get(0);
+                    ParkedRow oldest = group.getValue().getFirst();
                     return new ParkedCause(
                             group.getKey(),
                             oldest.cause().cause(),

@@ -35,7 +35,7 @@ final class TimerTable {
 
         /** Returns the id of its first event, which tells it from a later timer with the same key. */
         String id() {
-            return timer.append().events().get(0).id().toString();
+            return timer.append().events().getFirst().id().toString();
         }
     }
 

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Runs the real Testcontainers against a fake daemon, so the results do not depend on the machine's Docker. Each case has
- * its own JVM, because Testcontainers searches only once. {@code .ci/run} repeats this class with version 1.21.
+ * its own JVM, because Testcontainers searches only once.
  */
 @Tag("long")
 class DockerPostgresTest {

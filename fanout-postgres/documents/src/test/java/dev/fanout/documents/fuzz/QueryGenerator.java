@@ -87,7 +87,7 @@ final class QueryGenerator {
     private String fill(Production production, String left, String right) {
         Map<String, String> names = new HashMap<>(Map.of("L", left, "R", right));
         String text = replace(production.template(), CHOICE, choice -> pick(List.of(choice.split("\\|", -1))));
-        text = replace(text, ALIAS, alias -> names.computeIfAbsent(alias, unused -> "t" + ++aliases));
+        text = replace(text, ALIAS, alias -> names.computeIfAbsent(alias, _ -> "t" + ++aliases));
         return replace(replace(text, FROM_ITEM, this::expand), SYMBOL, this::expand);
     }
 

@@ -40,7 +40,7 @@ final class DistinctBatchCall {
         }
         Set<EntityRef> entities = new HashSet<>();
         for (EntityAppend append : batch) {
-            if (!FastPathAppendCall.supports(append, append.events().get(0).routes())
+            if (!FastPathAppendCall.supports(append, append.events().getFirst().routes())
                     || append.expecting().isPresent()
                     || append.sourceVersion().isPresent()
                     || !entities.add(append.entity())) {
@@ -52,8 +52,9 @@ final class DistinctBatchCall {
 
     List<Result> run(Connection tx, List<EntityAppend> batch) throws SQLException {
         List<NewEvent> events =
-                batch.stream().map(append -> append.events().get(0)).toList();
-        List<Route> routes = events.stream().map(event -> event.routes().get(0)).toList();
+                batch.stream().map(append -> append.events().getFirst()).toList();
+        List<Route> routes =
+                events.stream().map(event -> event.routes().getFirst()).toList();
         try (NamedStatement call = storeContext.prepare(tx, "append/append-distinct-batch")) {
             bindTexts(tx, call, "tenants", batch, append -> append.entity().tenant());
             bindTexts(tx, call, "types", batch, append -> append.entity().type());

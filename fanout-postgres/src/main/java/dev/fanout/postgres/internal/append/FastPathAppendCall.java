@@ -42,7 +42,7 @@ final class FastPathAppendCall {
             } else {
                 call.set("must_be_new", append.expecting().isPresent());
             }
-            bindEvent(call, append.events().get(0), route);
+            bindEvent(call, append.events().getFirst(), route);
             SingleEntityAppendCall.bindWake(call, storeContext, tx, route.lane());
             try (ResultSet row = call.executeQuery()) {
                 return row.next() ? OptionalLong.of(row.getLong(1)) : OptionalLong.empty();

@@ -64,8 +64,8 @@ public final class PostgresAppends implements Appends<Connection> {
                 return distinctCall.run(tx, batch);
             }
             boolean singleCall =
-                    batch.size() == 1 && (batch.get(0).events().size() == 1 || !AppendBatchCall.isLarge(batch));
-            List<Result> results = singleCall ? List.of(single.run(tx, batch.get(0))) : batchCall.run(tx, batch);
+                    batch.size() == 1 && (batch.getFirst().events().size() == 1 || !AppendBatchCall.isLarge(batch));
+            List<Result> results = singleCall ? List.of(single.run(tx, batch.getFirst())) : batchCall.run(tx, batch);
             return results.stream().anyMatch(Result.Repeated.class::isInstance)
                     ? withEarlierStreams(tx, batch, results)
                     : results;
@@ -135,7 +135,7 @@ public final class PostgresAppends implements Appends<Connection> {
                             .add(entity.tenant())
                             .add(entity.type())
                             .add(entity.id())
-                            .add(repeated.events().get(0).version());
+                            .add(repeated.events().getFirst().version());
                     complete.set(i, new Result.Repeated(repeated.events(), streams(find)));
                 }
             }
@@ -151,7 +151,7 @@ public final class PostgresAppends implements Appends<Connection> {
     }
 
     private FanoutException failure(Connection tx, List<EntityAppend> batch, SQLException e) {
-        String what = "appending to " + batch.get(0).entity()
+        String what = "appending to " + batch.getFirst().entity()
                 + (batch.size() == 1 ? "" : " and " + (batch.size() - 1) + " more");
         return failure(tx, what, e);
     }

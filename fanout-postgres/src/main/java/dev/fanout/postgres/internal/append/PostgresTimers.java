@@ -69,7 +69,7 @@ public final class PostgresTimers implements Timers<Connection> {
                     .setTexts("payloads", events, NewEvent::payload)
                     .setTexts("headers", events, event -> HeaderJson.encode(event.headers()))
                     .set("seen_version", seenVersion);
-            return call.results().all(row -> micros(row.getLong(1))).get(0);
+            return call.results().all(row -> micros(row.getLong(1))).getFirst();
         } catch (SQLException e) {
             throw appends.failure(tx, what, e);
         }
@@ -79,7 +79,7 @@ public final class PostgresTimers implements Timers<Connection> {
     public boolean cancel(Connection tx, Key key) {
         try (NamedStatement call = prepareInApplication(tx, "append/cancel-timer")) {
             call.add(key.tenant()).add(key.name());
-            return call.results().all(row -> row.getBoolean(1)).get(0);
+            return call.results().all(row -> row.getBoolean(1)).getFirst();
         } catch (SQLException e) {
             throw appends.failure(tx, "cancelling a timer", e);
         }
@@ -89,7 +89,7 @@ public final class PostgresTimers implements Timers<Connection> {
     public boolean exists(Connection tx, String name, boolean inDefaultTenant) {
         try (NamedStatement call = prepareInApplication(tx, "append/has-timer")) {
             call.add(name).add(inDefaultTenant);
-            return call.results().all(row -> row.getBoolean(1)).get(0);
+            return call.results().all(row -> row.getBoolean(1)).getFirst();
         } catch (SQLException e) {
             throw appends.failure(tx, "looking for a timer", e);
         }
@@ -102,7 +102,7 @@ public final class PostgresTimers implements Timers<Connection> {
         }
         try (NamedStatement call = prepareInApplication(tx, "append/record-timer-caller")) {
             call.set("child", attachment.declared());
-            if (call.results().all(row -> row.getBoolean(1)).get(0)) {
+            if (call.results().all(row -> row.getBoolean(1)).getFirst()) {
                 callers.add(attachment);
             }
         } catch (SQLException e) {
@@ -158,7 +158,7 @@ public final class PostgresTimers implements Timers<Connection> {
                                 row.getBoolean(1),
                                 Optional.ofNullable(row.getObject(2, Long.class))
                                         .map(PostgresTimers::micros)))
-                        .get(0);
+                        .getFirst();
             }
         });
     }
@@ -283,7 +283,7 @@ public final class PostgresTimers implements Timers<Connection> {
                                 retry -> retry.timer()
                                         .append()
                                         .events()
-                                        .get(0)
+                                        .getFirst()
                                         .id()
                                         .toString())
                         .setLongs(

@@ -43,7 +43,7 @@ public final class SingleEntityAppendCall {
     Result run(Connection tx, EntityAppend append) throws SQLException {
         List<Route> routes = routes(append);
         if (FastPathAppendCall.supports(append, routes)) {
-            OptionalLong version = fastPath.run(tx, append, routes.get(0));
+            OptionalLong version = fastPath.run(tx, append, routes.getFirst());
             if (version.isPresent()) {
                 return new Result.Written(version.getAsLong());
             }
@@ -54,7 +54,7 @@ public final class SingleEntityAppendCall {
     private Result runFunction(Connection tx, EntityAppend append, List<Route> routes) throws SQLException {
         try (NamedStatement call = storeContext.prepare(tx, "append/append")) {
             bindEntity(call, append);
-            bindFirst(call, append.events().get(0), routes);
+            bindFirst(call, append.events().getFirst(), routes);
             bindWakes(call, storeContext, tx, routes);
             bindMore(tx, call, append.events());
             try (ResultSet row = call.executeQuery()) {
@@ -108,7 +108,7 @@ public final class SingleEntityAppendCall {
     }
 
     private static NewEvent last(EntityAppend append) {
-        return append.events().get(append.events().size() - 1);
+        return append.events().getLast();
     }
 
     /** Returns the state to store. A deleted entity has none, even if the tombstone came with one. */
@@ -149,7 +149,7 @@ public final class SingleEntityAppendCall {
 
     /** Returns the routes of an append, which must be the same for all its events. */
     static List<Route> routes(EntityAppend append) {
-        List<Route> routes = append.events().get(0).routes();
+        List<Route> routes = append.events().getFirst().routes();
         for (NewEvent event : append.events()) {
             if (!event.routes().equals(routes)) {
                 throw new IllegalArgumentException("append to " + append.entity() + ": events with different routes");

@@ -59,7 +59,7 @@ public record PostgresAcceptedLosses(StoreContext storeContext) implements Accep
                         return call.results()
                                 .skip(openingResults)
                                 .all(row -> List.of((String[]) row.getArray(1).getArray()))
-                                .get(0);
+                                .getFirst();
                     }
                 });
     }

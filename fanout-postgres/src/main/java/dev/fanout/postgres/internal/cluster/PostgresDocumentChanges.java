@@ -32,7 +32,7 @@ public final class PostgresDocumentChanges implements PendingChanges {
                 return MultiResults.of(statement).all(row -> row.getBoolean(1));
             }
         });
-        return found.isEmpty() ? inReadCommitted(what, PROBE, definition) : found.get(0);
+        return found.isEmpty() ? inReadCommitted(what, PROBE, definition) : found.getFirst();
     }
 
     @Override
@@ -51,7 +51,7 @@ public final class PostgresDocumentChanges implements PendingChanges {
                 return MultiResults.of(statement)
                         .skip(openingResults)
                         .all(row -> row.getBoolean(1))
-                        .get(0);
+                        .getFirst();
             }
         });
     }

@@ -21,7 +21,7 @@ public record PostgresFailureFacts(StoreContext context) implements FailureFacts
     @Override
     public void failed(List<Failure> failures) {
         List<Failed> texts = failures.stream().map(Failure::failed).toList();
-        new PipelinedTransactions(context.connectionRunner()).run("storing failures", (connection, opening, unused) -> {
+        new PipelinedTransactions(context.connectionRunner()).run("storing failures", (connection, opening, _) -> {
             try (var call = context.statements().prepare(connection, opening, "cluster/store-failure-facts")) {
                 call.add(context.idleTimeout())
                         .setInts("attachments", texts, Failed::attachment)

@@ -141,7 +141,7 @@ public final class PostgresLeases implements Leases, AutoCloseable {
                 MultiResults results = call.results();
                 for (int idle : results.all(
                                 row -> (Integer[]) row.getArray("idle").getArray())
-                        .get(0)) {
+                        .getFirst()) {
                     idleAt.put(idle, begun);
                     if (idle != TIMERS) {
                         storeContext.relayPollTimes().recordPoll(idle);

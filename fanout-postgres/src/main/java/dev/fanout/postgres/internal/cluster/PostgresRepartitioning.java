@@ -172,7 +172,7 @@ public final class PostgresRepartitioning implements Repartitioning {
             call.set("attachment", attachment.no())
                     .set("epoch", attachment.epoch())
                     .set("set_index", set);
-            return call.results().all(row -> row.getString(1)).get(0);
+            return call.results().all(row -> row.getString(1)).getFirst();
         }
     }
 

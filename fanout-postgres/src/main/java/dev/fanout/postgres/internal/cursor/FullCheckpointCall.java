@@ -124,7 +124,7 @@ final class FullCheckpointCall {
             multiResults.skip(1);
             switch (name) {
                 case "cursor/advance-one" ->
-                    verdict = cursor.verdicts(multiResults.rows()).get(0);
+                    verdict = cursor.verdicts(multiResults.rows()).getFirst();
                 case "cursor/forward" -> forwardedCount = multiResults.number();
                 default -> {}
             }

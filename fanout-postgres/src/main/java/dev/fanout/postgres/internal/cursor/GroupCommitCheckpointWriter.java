@@ -65,7 +65,7 @@ final class GroupCommitCheckpointWriter {
                     new MultiCheckpointCall(storeContext, List.of(checkpoint), MultiCheckpointCall.Wait.UNBOUND);
             entry.verdict = transactions
                     .run("advancing " + names(List.of(entry)), checkpoint.lease(), call::runIgnoringConflicts)
-                    .get(0);
+                    .getFirst();
         }
         entry.report();
     }
@@ -106,14 +106,14 @@ final class GroupCommitCheckpointWriter {
         MultiCheckpointCall call = new MultiCheckpointCall(
                 storeContext, ordered.stream().map(entry -> entry.checkpoint).toList(), wait);
         List<Verdict> verdicts = transactions.run(
-                "advancing " + names(ordered), ordered.get(0).checkpoint.lease(), call::run);
+                "advancing " + names(ordered), ordered.getFirst().checkpoint.lease(), call::run);
         for (int i = 0; i < ordered.size(); i++) {
             ordered.get(i).verdict = verdicts.get(i);
         }
     }
 
     private static String names(List<PendingCheckpoint> entries) {
-        String first = entries.get(0).checkpoint.attachment().child();
+        String first = entries.getFirst().checkpoint.attachment().child();
         return entries.size() == 1 ? first : first + " and " + (entries.size() - 1) + " more";
     }
 

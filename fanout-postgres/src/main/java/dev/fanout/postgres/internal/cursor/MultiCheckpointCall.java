@@ -177,7 +177,7 @@ final class MultiCheckpointCall {
 
     private void addLongs(Parameters parameters, String name, ToLongFunction<Checkpoint> of) throws SQLException {
         if (isSingle()) {
-            parameters.set(name, of.applyAsLong(checkpoints.get(0)));
+            parameters.set(name, of.applyAsLong(checkpoints.getFirst()));
         } else {
             parameters.setLongs(name, checkpoints, of);
         }
@@ -185,7 +185,7 @@ final class MultiCheckpointCall {
 
     private void addTexts(Parameters parameters, String name, Function<Checkpoint, String> of) throws SQLException {
         if (isSingle()) {
-            parameters.set(name, of.apply(checkpoints.get(0)));
+            parameters.set(name, of.apply(checkpoints.getFirst()));
         } else {
             parameters.set(name, checkpoints.stream().map(of).toArray(String[]::new));
         }

@@ -60,7 +60,7 @@ public record PostgresEventDiscards(StoreContext context) implements EventDiscar
                 call.add(context.idleTimeout());
                 bindEvent(call, queue, entity, version);
                 return DiscardResult.valueOf(
-                        call.results().skip(3).all(row -> row.getString(1)).get(0));
+                        call.results().skip(3).all(row -> row.getString(1)).getFirst());
             }
         });
     }

@@ -113,7 +113,7 @@ final class SchemaStateChecks {
                             + ".",
                     "Raise them, which briefly blocks appends. If a restore caused this, and not logical replication, also run "
                             + report.command("restored") + ".",
-                    lagging.get(0).remedy());
+                    lagging.getFirst().remedy());
         }
         List<String> unreadable = names(lagging, false);
         if (!unreadable.isEmpty()) {

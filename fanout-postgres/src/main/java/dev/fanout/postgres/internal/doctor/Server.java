@@ -32,6 +32,6 @@ record Server(
                                 row.getString("database"),
                                 row.getBoolean("installed"),
                                 row.getBoolean("managed_storage")))
-                .get(0);
+                .getFirst();
     }
 }

@@ -46,7 +46,7 @@ final class ServerChecks {
         Standbys standbys = database.query(
                         "doctor/standbys",
                         row -> new Standbys(row.getInt("required"), row.getInt("available"), row.getString("physical")))
-                .get(0);
+                .getFirst();
         for (Setting setting : settings()) {
             boolean off = OFF.contains(setting.value());
             switch (setting.name()) {
@@ -158,7 +158,7 @@ final class ServerChecks {
         Identity identity = database.query(
                         "doctor/hidden-identity",
                         row -> new Identity(row.getBoolean("hides_timeline"), row.getBoolean("hides_cluster")))
-                .get(0);
+                .getFirst();
         String problem;
         if (identity.hidesTimeline()) {
             problem =

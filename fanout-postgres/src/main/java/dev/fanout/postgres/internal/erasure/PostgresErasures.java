@@ -51,7 +51,7 @@ public final class PostgresErasures implements Erasures {
     public Batch erase(List<EntityRef> entities) {
         storeContext.selfDeadlockGuard().check(null, entities);
         ChannelNames channels = storeContext.channelNames();
-        String what = "erasing " + entities.get(0);
+        String what = "erasing " + entities.getFirst();
         return longTransaction(what, connection -> {
             try (NamedStatement call = prepareDurable(connection, "erasure/erase-entities")) {
                 call.add(storeContext.idleTimeout())
@@ -67,7 +67,7 @@ public final class PostgresErasures implements Erasures {
                 return call.results()
                         .skip(OPENING_RESULTS)
                         .all(row -> new Batch(row.getInt(1), row.getInt(2)))
-                        .get(0);
+                        .getFirst();
             } catch (SQLException e) {
                 if (LOCK_NOT_AVAILABLE.equals(e.getSQLState())) {
                     throw new FanoutException(

@@ -30,7 +30,7 @@ public final class NetworkTimeout {
     NetworkTimeout(Connection connection, Duration limit) throws SQLException {
         this.connection = connection;
         this.options = new DriverOptionOverrides(connection);
-        this.limit = (int) Math.min(Math.max(1, limit.toMillis()), Integer.MAX_VALUE);
+        this.limit = Math.clamp(limit.toMillis(), 1, Integer.MAX_VALUE);
     }
 
     public DriverOptionOverrides options() {
@@ -60,7 +60,7 @@ public final class NetworkTimeout {
      */
     public void useForApplication(Duration timeout) {
         options.restore();
-        limitTo((int) Math.min(Math.max(1, timeout.toMillis()), Integer.MAX_VALUE));
+        limitTo(Math.clamp(timeout.toMillis(), 1, Integer.MAX_VALUE));
     }
 
     private void limitTo(int millis) {

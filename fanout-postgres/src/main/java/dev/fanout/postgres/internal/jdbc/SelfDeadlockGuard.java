@@ -99,7 +99,7 @@ public final class SelfDeadlockGuard {
                         .add(entities.stream().map(EntityRef::type).toArray(String[]::new))
                         .add(entities.stream().map(EntityRef::id).toArray(String[]::new));
                 List<Integer> found = MultiResults.of(query).skip(1).all(row -> row.getInt(1));
-                return found.isEmpty() ? null : entities.get(found.get(0) - 1);
+                return found.isEmpty() ? null : entities.get(found.getFirst() - 1);
             } finally {
                 outer.rollback(before);
                 outer.releaseSavepoint(before);
@@ -131,8 +131,8 @@ public final class SelfDeadlockGuard {
         }
         CountDownLatch ended = new CountDownLatch(1);
         String caller = Thread.currentThread().getName();
-        Thread watch =
-                FanoutThread.withoutThreadLocals(() -> warnUnless(ended, suspects.get(0), caller), "fanout-lock-watch");
+        Thread watch = FanoutThread.withoutThreadLocals(
+                () -> warnUnless(ended, suspects.getFirst(), caller), "fanout-lock-watch");
         watch.setDaemon(true);
         watch.start();
         return ended::countDown;

@@ -58,7 +58,7 @@ public final class SqlFailures {
     /** Returns the message of the root cause, because pools wrap the server's error. */
     public static String reason(Throwable failure) {
         List<Throwable> chain = CauseChain.of(failure);
-        Throwable deepest = chain.get(chain.size() - 1);
+        Throwable deepest = chain.getLast();
         return Objects.requireNonNullElse(
                 deepest.getMessage(), deepest.getClass().getName());
     }

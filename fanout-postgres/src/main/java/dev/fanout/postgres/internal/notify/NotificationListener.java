@@ -283,7 +283,7 @@ final class NotificationListener implements Runnable {
      * Backs off after a failed lock attempt. Usually an append held the lock briefly; a lasting holder may be stale.
      */
     private void backOff(ListenerSession open, int lane) throws SQLException {
-        LockRetry tries = lockRetries.computeIfAbsent(lane, unused -> new LockRetry());
+        LockRetry tries = lockRetries.computeIfAbsent(lane, _ -> new LockRetry());
         long now = System.nanoTime();
         if (now - tries.since > HOLDER_GRACE_PERIOD.toNanos() && terminateDeadHolder(open, lane, tries)) {
             lockRetries.remove(lane);
@@ -351,7 +351,7 @@ final class NotificationListener implements Runnable {
     private void pause(Duration time) {
         try {
             if (!stopping) {
-                boolean unused = stopRequested.await(time.toNanos(), TimeUnit.NANOSECONDS);
+                var _ = stopRequested.await(time.toNanos(), TimeUnit.NANOSECONDS);
             }
         } catch (InterruptedException e) {
             stopping = true;

@@ -30,7 +30,7 @@ final class ReconnectBackoff {
 
     /** Returns the delay from the end of the last attempt to the start of the next. */
     Duration next() {
-        long exponential = MIN_DELAY.toNanos() << Math.min(Math.max(failures - 1, 0), 3);
+        long exponential = MIN_DELAY.toNanos() << Math.clamp(failures - 1L, 0, 3);
         long capped = Math.min(exponential, MAX_DELAY.toNanos());
         return Duration.ofNanos(Math.max(MIN_DELAY.toNanos(), capped / 2 + random.nextLong(capped)));
     }

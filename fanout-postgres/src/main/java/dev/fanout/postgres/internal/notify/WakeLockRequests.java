@@ -28,7 +28,7 @@ final class WakeLockRequests {
 
     /** Requests a lane's lock, and returns whether it is already held. */
     synchronized boolean request(int lane) {
-        LockState state = lanes.computeIfAbsent(lane, unused -> new LockState());
+        LockState state = lanes.computeIfAbsent(lane, _ -> new LockState());
         if (state.held) {
             return state.pendingRelease == null;
         }
@@ -41,7 +41,7 @@ final class WakeLockRequests {
      * lost.
      */
     synchronized CompletableFuture<OptionalLong> requestRelease(int lane) {
-        LockState state = lanes.computeIfAbsent(lane, unused -> new LockState());
+        LockState state = lanes.computeIfAbsent(lane, _ -> new LockState());
         state.wanted = false;
         if (!state.held) {
             return CompletableFuture.completedFuture(OptionalLong.empty());
@@ -84,7 +84,7 @@ final class WakeLockRequests {
      * Records that the lock was acquired. Returns false if it is no longer wanted; the caller must then release it.
      */
     synchronized boolean onAcquired(int lane) {
-        LockState state = lanes.computeIfAbsent(lane, unused -> new LockState());
+        LockState state = lanes.computeIfAbsent(lane, _ -> new LockState());
         state.held = state.wanted;
         state.wanted = false;
         return state.held;
@@ -92,7 +92,7 @@ final class WakeLockRequests {
 
     /** Records that the lock was released. */
     synchronized void onReleased(int lane, long horizon) {
-        free(lanes.computeIfAbsent(lane, unused -> new LockState()), OptionalLong.of(horizon));
+        free(lanes.computeIfAbsent(lane, _ -> new LockState()), OptionalLong.of(horizon));
     }
 
     /** Records that the session ended, and all locks with it. */

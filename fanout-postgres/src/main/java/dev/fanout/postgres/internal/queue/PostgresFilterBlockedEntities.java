@@ -91,7 +91,7 @@ public record PostgresFilterBlockedEntities(StoreContext storeContext) implement
             try (PreparedStatement statement = prepare(connection, "jdbc/begin-open", "queue/lock-instance")) {
                 Parameters.of(statement).add(queue).add(tenant).add(id);
                 List<Long> locked = MultiResults.of(statement).skip(1).all(row -> row.getLong(1));
-                return locked.isEmpty() ? 0 : unpark(connection, locked.get(0), request);
+                return locked.isEmpty() ? 0 : unpark(connection, locked.getFirst(), request);
             }
         });
     }

@@ -24,6 +24,7 @@ import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.time.Instant;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -165,10 +166,11 @@ public final class PostgresQueueInstances implements Queues {
     }
 
     private static @Nullable String moment(Start start) {
-        if (start instanceof Start.Since since) {
-            return since.moment().toString();
-        }
-        return start instanceof Start.Beginning ? "-infinity" : null;
+        return switch (start) {
+            case Start.Since(Instant moment) -> moment.toString();
+            case Start.Beginning _ -> "-infinity";
+            case Start.Tail _ -> null;
+        };
     }
 
     @Override

@@ -362,7 +362,7 @@ public final class PostgresHistoryAndRebuilds extends PostgresHistoryPolicies {
                         .skip(1)
                         .all(row ->
                                 new Tenants(List.of((String[]) row.getArray(1).getArray()), row.getBoolean(2)))
-                        .get(0);
+                        .getFirst();
             }
         });
     }

@@ -91,7 +91,7 @@ public final class EmptiedSchema implements EmptiedSchemas {
     private String identify(String statement) {
         return context.connectionRunner()
                 .autocommit("identifying the database", connection -> checks.column(connection, statement))
-                .get(0);
+                .getFirst();
     }
 
     @Override
@@ -148,7 +148,7 @@ public final class EmptiedSchema implements EmptiedSchemas {
 
     private int version(Connection connection, State state) throws SQLException {
         String recorded =
-                checks.column(connection, "schema/read-version-comment").get(0);
+                checks.column(connection, "schema/read-version-comment").getFirst();
         if (recorded == null || Integer.parseInt(recorded) > KnownMigrations.latest()) {
             throw new StartRefusedException("schema " + context.schema().value() + " has lost the rows of "
                     + String.join(", ", state.emptied()) + ", and another release has installed it, so its version is"
@@ -273,7 +273,7 @@ public final class EmptiedSchema implements EmptiedSchemas {
                             row.getString(2),
                             row.getInt(3),
                             row.getBoolean(4)))
-                    .get(0);
+                    .getFirst();
         }
     }
 

@@ -60,7 +60,8 @@ public final class HostedMigration implements AutoCloseable {
         if (!owner.isEmpty()) {
             throw new StartRefusedException("the tables of schema "
                     + context.schema().value() + " belong to role "
-                    + owner.get(0) + ", so Flyway's role " + roleOf(connection) + " cannot upgrade them: run Flyway as"
+                    + owner.getFirst() + ", so Flyway's role " + roleOf(connection)
+                    + " cannot upgrade them: run Flyway as"
                     + " their owner, or grant the owner's role to Flyway's role");
         }
         StoreOpener opener = new StoreOpener(context, MigrationMode.MIGRATE);
@@ -132,7 +133,7 @@ public final class HostedMigration implements AutoCloseable {
     }
 
     private String roleOf(Connection session) throws SQLException {
-        return checks.column(session, "schema/read-role").get(0);
+        return checks.column(session, "schema/read-role").getFirst();
     }
 
     @Override

@@ -117,7 +117,7 @@ final class Migrations {
         return applied.isEmpty()
                 ? "PostgresStore.script()"
                 : "PostgresStore.upgradeScript(\"" + schema() + "\", "
-                        + applied.get(applied.size() - 1).version() + ")";
+                        + applied.getLast().version() + ")";
     }
 
     private void refuseForeignObjects() {
@@ -133,16 +133,17 @@ final class Migrations {
     }
 
     private void compare(List<Migration> wanted, List<AppliedMigration> applied) {
-        if (!applied.isEmpty() && !applied.get(0).script().equals(wanted.get(0).script())) {
+        if (!applied.isEmpty()
+                && !applied.getFirst().script().equals(wanted.getFirst().script())) {
             throw new StartRefusedException("schema " + schema() + " holds another application's Flyway history, which"
-                    + " begins with " + applied.get(0).script() + OWN_SCHEMA);
+                    + " begins with " + applied.getFirst().script() + OWN_SCHEMA);
         }
         for (int i = applied.size() - 1; i >= wanted.size(); i--) {
             if (applied.get(i).required()) {
                 throw new StartRefusedException("schema " + schema() + " requires version "
                         + applied.get(i).version()
                         + ", newer than this release, which knows version "
-                        + wanted.get(wanted.size() - 1).version() + ": upgrade fanout-postgres in this process");
+                        + wanted.getLast().version() + ": upgrade fanout-postgres in this process");
             }
         }
         for (int i = 0; i < Math.min(applied.size(), wanted.size()); i++) {

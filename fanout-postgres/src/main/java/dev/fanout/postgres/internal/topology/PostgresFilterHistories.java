@@ -107,7 +107,7 @@ public final class PostgresFilterHistories implements FilterHistories {
                         "cursor/count-rejected",
                         call -> call.set("attachment", attachment.no()),
                         row -> new Rejections(row.getLong(1), row.getLong(2), row.getLong(3)))
-                .get(0);
+                .getFirst();
     }
 
     /** Sends no notification: the owners find the requests in their next survey. */

@@ -51,7 +51,7 @@ public record PostgresPromotions(StoreContext storeContext, Attachments attachme
                                 row.getString(3),
                                 row.getBoolean(4),
                                 row.getBoolean(5)))
-                        .get(0);
+                        .getFirst();
             }
         });
     }

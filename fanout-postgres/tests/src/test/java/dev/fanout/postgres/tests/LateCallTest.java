@@ -35,7 +35,6 @@ import org.junit.jupiter.api.Test;
 /** A call that outlasts its timeout and never touches the interrupt is acknowledged once, on every Java version. */
 @FanoutTest
 @Tag("long")
-@Tag("java17")
 class LateCallTest {
 
     private static final Duration LIMIT = Duration.ofSeconds(60);

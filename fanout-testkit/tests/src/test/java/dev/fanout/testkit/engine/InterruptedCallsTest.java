@@ -48,7 +48,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** A call that gives up at fanout's interrupt is repeated, and a call that never notices it is acknowledged. */
 @Tag("long")
-@Tag("java17")
 class InterruptedCallsTest {
 
     private static final Duration TIMEOUT = Duration.ofMillis(300);

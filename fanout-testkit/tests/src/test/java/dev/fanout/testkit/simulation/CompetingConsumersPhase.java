@@ -118,7 +118,7 @@ public final class CompetingConsumersPhase implements LongFunction<Optional<Stri
                 if (second > 120) {
                     return Optional.of("NO_RECOVERY: no item succeeded for " + second + " s");
                 }
-                boolean unused = runTwoSeconds();
+                boolean _ = runTwoSeconds();
             }
             for (second = 0; second < 60; second += 2) {
                 if (runTwoSeconds() && second >= SECONDS_TO_WITHDRAW) {

@@ -218,7 +218,7 @@ public final class CatalogReader {
         Savepoint before = tx.setSavepoint();
         Sql.script(tx, sql.get("prefer-indexes"));
         String plan = Sql.texts(tx, "explain (format json) " + uncached(query), emptyArrays(parameters))
-                .get(0);
+                .getFirst();
         tx.rollback(before);
         List<String> tables = new ArrayList<>(Sql.texts(tx, sql.get("find-scans"), plan));
         if (!tables.isEmpty()) {
@@ -236,7 +236,7 @@ public final class CatalogReader {
                 .set("marker", InstalledTrigger.marker(sql, tx, triggers))
                 .set("trigger_count", triggers.count())
                 .query(row -> row.getString(1))
-                .get(0));
+                .getFirst());
     }
 
     List<CatalogScope.Address> usedObjects(Relation view) throws SQLException {

@@ -35,7 +35,7 @@ public record CatalogScope(
     public Snapshot read(Sql sql, Connection tx) throws SQLException {
         return bind(sql.call(tx, "read-catalog-state"))
                 .query(row -> new Snapshot(row.getString(1), row.getString(2)))
-                .get(0);
+                .getFirst();
     }
 
     /** Sets the parameters of {@code read-catalog-state.sql}. */

@@ -43,7 +43,7 @@ public record ClockCheck(boolean readsClock, boolean isVolatile) {
                         row -> new ClockCheck(row.getBoolean(1), row.getBoolean(2)),
                         relations,
                         text.toString())
-                .get(0);
+                .getFirst();
     }
 
     List<Status.Problem> addWarning(Definition definition, List<Status.Problem> others) {

@@ -134,7 +134,7 @@ final class CrossDocumentCheck {
             Scope owner = scope.up(item.number("ctelevelsup"));
             for (QueryTree common : owner.query.nodes("cteList")) {
                 if (common.text("ctename").equals(item.text("ctename")) && !item.flag("self_reference")) {
-                    visit(new Scope(common.nodes("ctequery").get(0), owner), holdsId);
+                    visit(new Scope(common.nodes("ctequery").getFirst(), owner), holdsId);
                 }
             }
         }
@@ -201,7 +201,7 @@ final class CrossDocumentCheck {
                 .filter(target -> keys.stream()
                         .anyMatch(key -> key.number("tleSortGroupRef") == target.number("ressortgroupref")))
                 .anyMatch(target -> returnsId.test(id, target.number("resno"))
-                        || isId(scope, target.nodes("expr").get(0), id));
+                        || isId(scope, target.nodes("expr").getFirst(), id));
         for (QueryTree window : query.nodes("windowClause")) {
             if (ids.isEmpty() || !ids.stream().allMatch(id -> includes.test(window.nodes("partitionClause"), id))) {
                 clauses.add("a window function that is not partitioned by the id");
@@ -218,7 +218,7 @@ final class CrossDocumentCheck {
     private boolean comparesId(Scope scope, QueryTree link, int id, int position) {
         return link.nodes("testexpr").stream()
                 .flatMap(test -> test.find("OPEXPR").stream())
-                .anyMatch(operation -> isId(scope, operation.nodes("args").get(0), id)
+                .anyMatch(operation -> isId(scope, operation.nodes("args").getFirst(), id)
                         && operation.find("PARAM").stream().anyMatch(column -> column.number("paramid") == position));
     }
 
@@ -235,6 +235,6 @@ final class CrossDocumentCheck {
         boolean cast = expression.is("RELABELTYPE")
                 || expression.is("COERCEVIAIO")
                 || (expression.is("FUNCEXPR") && expression.text("funcformat").matches("[12]"));
-        return cast ? withoutCasts(expression.children().get(0)) : expression;
+        return cast ? withoutCasts(expression.children().getFirst()) : expression;
     }
 }

@@ -63,7 +63,7 @@ record CrossedIds(Sql sql, Connection tx, Relation view, List<Column> id) {
     private List<Origin> origin(Column part, long relation, int column) throws SQLException {
         List<QueryTree> trees = new CatalogReader(sql, tx).tree(Long.toString(relation));
         if (column > 0 && !trees.isEmpty()) {
-            QueryTree target = trees.get(0).nodes("targetList").get(column - 1);
+            QueryTree target = trees.getFirst().nodes("targetList").get(column - 1);
             return origin(part, Long.parseLong(target.text("resorigtbl")), target.number("resorigcol"));
         }
         return Sql.query(

@@ -108,7 +108,7 @@ public final class DefinitionAnalyzer {
 
     private AnalyzedDefinition plan(DocumentQuery source, Relation view) throws SQLException {
         version = Sql.query(tx, sql.get("derive/read-server"), row -> row.getInt(1))
-                .get(0);
+                .getFirst();
         requireIndependent(view, source);
         List<Read> queryReads = reads(view);
         boolean derives = definition.loader == null && definition.usesTriggers();
@@ -355,9 +355,7 @@ public final class DefinitionAnalyzer {
         // A lookup that combines a key with every language must read all languages.
         for (String table : Stream.concat(definition.refreshAllOn.stream(), definition.unwatched.stream())
                 .toList()) {
-            catalog.relation(table)
-                    .filter(unused -> source.id().size() > 1)
-                    .ifPresent(small -> scans.remove(small.name()));
+            catalog.relation(table).filter(_ -> source.id().size() > 1).ifPresent(small -> scans.remove(small.name()));
         }
         if (!scans.isEmpty()) {
             unindexed.put(name, subject + " reads all of " + oneLine(String.join(", ", scans)));
@@ -463,7 +461,7 @@ public final class DefinitionAnalyzer {
         for (Watch watch : watches) {
             if (recorded.add(Set.copyOf(watch.key())) || !watch.derived()) {
                 keys.put(watch.name(), watch.key());
-                if (watch.derived() && !watches.get(0).derived()) {
+                if (watch.derived() && !watches.getFirst().derived()) {
                     supplementary.add(watch.name());
                 }
             }

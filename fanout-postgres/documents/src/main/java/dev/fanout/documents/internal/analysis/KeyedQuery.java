@@ -65,7 +65,7 @@ public record KeyedQuery(String from, @Nullable String view, String text) {
         CatalogReader catalog = new CatalogReader(sql, tx);
         List<Column> columns = catalog.columns(view);
         List<String> names = columns.stream().map(Column::name).toList();
-        List<QueryTree> trees = selects(catalog.tree(Long.toString(view.oid())).get(0));
+        List<QueryTree> trees = selects(catalog.tree(Long.toString(view.oid())).getFirst());
         List<MatchResult> lists = SELECT_LIST.matcher(outermost(text)).results().toList();
         StringBuilder copy = new StringBuilder(text);
         boolean computed = false;
@@ -132,7 +132,7 @@ public record KeyedQuery(String from, @Nullable String view, String text) {
     private static @Nullable String condition(String target, QueryTree tree, int idColumn, Sql sql) {
         Matcher id = COMPUTED_ID.matcher(target);
         List<QueryTree> keys = tree.find("VAR");
-        String parser = keys.size() == 1 ? PARSERS.get(keys.get(0).text("vartype")) : null;
+        String parser = keys.size() == 1 ? PARSERS.get(keys.getFirst().text("vartype")) : null;
         if (parser == null || !id.matches()) {
             return null;
         }

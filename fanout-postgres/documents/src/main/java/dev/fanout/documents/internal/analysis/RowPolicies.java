@@ -78,10 +78,10 @@ public final class RowPolicies {
                         row -> new Size(row.getDouble(1), row.getInt(2)),
                         table,
                         pages)
-                .get(0);
+                .getFirst();
         List<String> plan = Sql.texts(tx, sql.get("sample-policy").formatted(table, size.percent()));
-        return Sql.query(tx, sql.get("read-policy-sample"), row -> row.getBoolean(1), size.tables(), plan.get(0))
-                .get(0);
+        return Sql.query(tx, sql.get("read-policy-sample"), row -> row.getBoolean(1), size.tables(), plan.getFirst())
+                .getFirst();
     }
 
     /** Returns whether an alternative that reads no column, such as "no tenant is set", lets every row pass the policies. */

@@ -69,6 +69,6 @@ final class ScopeCollector {
     }
 
     private void add(String relation, Collection<String> names) {
-        columns.computeIfAbsent(relation, unused -> new TreeSet<>()).addAll(names);
+        columns.computeIfAbsent(relation, _ -> new TreeSet<>()).addAll(names);
     }
 }

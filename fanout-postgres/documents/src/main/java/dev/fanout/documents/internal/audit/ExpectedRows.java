@@ -13,6 +13,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.SequencedMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,7 +32,7 @@ final class ExpectedRows {
     private record Listing(List<String> ids, int limit) {}
 
     private final String type;
-    private final Map<String, Listing> byPosition = new LinkedHashMap<>();
+    private final SequencedMap<String, Listing> byPosition = new LinkedHashMap<>();
 
     ExpectedRows(String type) {
         this.type = type;
@@ -82,7 +83,7 @@ final class ExpectedRows {
     private synchronized void keep(String position, Listing listing) {
         byPosition.put(position, listing);
         if (byPosition.size() > MAX_PASSES) {
-            byPosition.remove(byPosition.keySet().iterator().next());
+            byPosition.pollFirstEntry();
         }
     }
 

@@ -92,7 +92,7 @@ public final class ShadowAuditSource implements AuditSource {
             boolean autoCommit = tx.getAutoCommit();
             tx.setAutoCommit(false);
             try {
-                return transactions.run(tx, unused -> {
+                return transactions.run(tx, _ -> {
                     DocumentQuery source = described;
                     if (source == null) {
                         source = new DefinitionAnalyzer(definition, sql, tx).source();

@@ -87,7 +87,7 @@ public final class ChangeWaiter {
                 .findFirst();
         String top = "";
         while (step.isPresent()) {
-            path.add(0, step.get().stored().name());
+            path.addFirst(step.get().stored().name());
             String stream = step.get().stored().stream();
             top = stream;
             if (stream.equals(context.name())) {
@@ -115,7 +115,7 @@ public final class ChangeWaiter {
         if (refreshed == Applied.TIMED_OUT || !awaitChildBackfill() || !awaitPath()) {
             return Applied.TIMED_OUT;
         }
-        String child = path.get(path.size() - 1);
+        String child = path.getLast();
         if (fanout.rebuilds()
                 .latest(child)
                 .filter(rebuild -> rebuild.form() == Rebuild.Form.IN_PLACE
@@ -160,8 +160,9 @@ public final class ChangeWaiter {
         if (newest.isEmpty()) {
             return Applied.FILTERED;
         }
-        Appended.Id event = new Appended.Id(newest.get(0).id(), newest.get(0).version());
-        String child = path.get(path.size() - 1);
+        Appended.Id event =
+                new Appended.Id(newest.getFirst().id(), newest.getFirst().version());
+        String child = path.getLast();
         Appended appended = new Appended(entity, List.of(event), Set.of(context.name()), false);
         Applied applied = fanout.awaitApplied(child, appended, left());
         if (applied != Applied.FILTERED || context.definition().partialChildren.contains(child)) {
@@ -181,14 +182,14 @@ public final class ChangeWaiter {
 
     /** A new child's cursor is at the head before it has any document. */
     private boolean awaitChildBackfill() {
-        String child = path.get(path.size() - 1);
+        String child = path.getLast();
         return pollAndFlush(
                 child, () -> !(included ? hasState("backfill") : ChildMonitor.awaitsBackfill(context, child)));
     }
 
     private boolean hasState(String state) {
         String query = context.sql().get("read-included-child");
-        return context.call(tx -> Sql.texts(tx, query, context.name(), path.get(path.size() - 1), path.get(0)))
+        return context.call(tx -> Sql.texts(tx, query, context.name(), path.getLast(), path.getFirst()))
                 .contains(state);
     }
 
@@ -199,7 +200,7 @@ public final class ChangeWaiter {
                         row -> new Known(row.getBoolean(1), Optional.ofNullable(row.getString(2))),
                         context.name(),
                         id))
-                .get(0);
+                .getFirst();
     }
 
     /** Must precede the barrier: if the triggers are repaired just before this check, the barrier finds the gap. */
@@ -266,7 +267,7 @@ public final class ChangeWaiter {
                         .set("settled_seconds", RefreshQueue.SETTLED.toSeconds())
                         .set("declaration", context.declaration())
                         .query(row -> new Unfinished(row.getLong(1), row.getLong(2), row.getLong(3), row.getString(4))))
-                .get(0);
+                .getFirst();
     }
 
     private boolean awaitBarrier() {

@@ -56,7 +56,7 @@ public final class InstalledTrigger {
     public static String marker(Sql sql, Connection tx, TriggerScript needed) throws SQLException {
         InstalledTrigger installed = read(sql, tx, needed).orElse(null);
         if (installed != null && installed.covers(needed)) {
-            return installed.markers.get(0);
+            return installed.markers.getFirst();
         }
         String marker = needed.marker();
         return installed != null && installed.markers.contains(marker) ? "exactly " + marker : marker;

@@ -163,7 +163,7 @@ public record TriggerScript(
         Map<List<Column>, String> variables = new LinkedHashMap<>();
         StringBuilder record = new StringBuilder();
         keys.forEach((name, key) -> {
-            String variable = variables.computeIfAbsent(key, unused -> "v_keys" + (variables.size() + 1));
+            String variable = variables.computeIfAbsent(key, _ -> "v_keys" + (variables.size() + 1));
             record.append(record(variable + " <> '{}'", "'" + name + "'", variable));
         });
         record.append(record("v_type is not null", "v_type", "'{}'"));

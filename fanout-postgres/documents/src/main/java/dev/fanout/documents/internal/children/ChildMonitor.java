@@ -81,7 +81,7 @@ public final class ChildMonitor {
                                 context.name(),
                                 child.reattached(),
                                 child.lateAt()))
-                        .get(0);
+                        .getFirst();
     }
 
     private static String list(List<String> items) {

@@ -7,23 +7,17 @@ import org.jspecify.annotations.Nullable;
 /** Marks the thread that runs a Java loader, so that the Spring Boot starter can bypass caches for it. */
 public final class LoaderCall {
 
-    private static final ThreadLocal<String> CURRENT = new ThreadLocal<>();
+    private static final ScopedValue<String> CURRENT = ScopedValue.newInstance();
 
     private LoaderCall() {}
 
     /** Returns the name of the documents that this thread is loading, or null outside a loader. */
     public static @Nullable String current() {
-        return CURRENT.get();
+        return CURRENT.isBound() ? CURRENT.get() : null;
     }
 
     /** Runs the loader of the named documents. */
     public static <R> R run(String documents, Callable<R> loader) throws Exception {
-        String outer = CURRENT.get();
-        CURRENT.set(documents);
-        try {
-            return loader.call();
-        } finally {
-            CURRENT.set(outer);
-        }
+        return ScopedValue.where(CURRENT, documents).call(loader::call);
     }
 }

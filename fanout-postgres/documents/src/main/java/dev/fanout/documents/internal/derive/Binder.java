@@ -22,7 +22,7 @@ final class Binder {
         Functions functions = new Functions(catalog, conversions);
         this.catalog = catalog;
         this.scopes = Scope.expand(catalog, view);
-        this.top = scopes.get(0);
+        this.top = scopes.getFirst();
         this.pushdown = new FilterPushdown(catalog, conversions, functions, broken);
         this.conditions = new ConditionReader(
                 catalog, pushdown, new ValueTracer(catalog, conversions, functions, broken), broken);
@@ -52,7 +52,7 @@ final class Binder {
         for (List<Term> terms : FilterPushdown.byUse(id.stream()
                 .map(column -> pushdown.output(site, column.number()))
                 .toList())) {
-            TableUse use = terms.get(0).use();
+            TableUse use = terms.getFirst().use();
             Edge edge = new Edge.ToId(terms);
             if (use.canBind() && !edge.columns().isEmpty()) {
                 use.edges = List.of(edge);

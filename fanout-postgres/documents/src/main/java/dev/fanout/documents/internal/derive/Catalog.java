@@ -62,7 +62,7 @@ final class Catalog {
                         sql.get("derive/read-server"),
                         row -> new Server(
                                 row.getInt(1), row.getBoolean(2) ? ByteOrder.LITTLE_ENDIAN : ByteOrder.BIG_ENDIAN))
-                .get(0);
+                .getFirst();
     }
 
     Server server() {
@@ -164,12 +164,11 @@ final class Catalog {
     String literal(byte[] text) {
         return literals.computeIfAbsent(
                 ByteBuffer.wrap(text),
-                unused ->
-                        read("derive/quote-text", text, row -> row.getString(1)).get(0));
+                _ -> read("derive/quote-text", text, row -> row.getString(1)).getFirst());
     }
 
     private <R> R cached(Map<Long, R> cache, long oid, String statement, MultiResults.Reader<R> mapper) {
-        return cache.computeIfAbsent(oid, unused -> read(statement, oid, mapper).get(0));
+        return cache.computeIfAbsent(oid, _ -> read(statement, oid, mapper).getFirst());
     }
 
     private <R> List<R> read(String statement, Object parameter, MultiResults.Reader<R> mapper) {

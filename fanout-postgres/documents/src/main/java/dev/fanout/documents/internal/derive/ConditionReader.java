@@ -130,9 +130,9 @@ final class ConditionReader {
             // Binds nothing, but can make an outer join inner.
             pushdown.push(condition.child("arg"), site);
         } else if (condition.isBoolean("not")
-                && arguments.get(0).is("DISTINCTEXPR")
+                && arguments.getFirst().is("DISTINCTEXPR")
                 && broken.contains(BindingRule.STRICT)) {
-            compare(arguments.get(0), 0, arguments.get(0).child("args"), false, site, into);
+            compare(arguments.getFirst(), 0, arguments.getFirst().child("args"), false, site, into);
         } else if (isComparison(condition)) {
             for (int side = 0; side < 2; side++) {
                 compare(
@@ -237,7 +237,7 @@ final class ConditionReader {
             Set<TableUse> seen = new HashSet<>();
             for (Binding binding : bindings(found)) {
                 if (seen.add(binding.use())) {
-                    cheapest.computeIfAbsent(binding.use(), unused -> new ArrayList<>())
+                    cheapest.computeIfAbsent(binding.use(), _ -> new ArrayList<>())
                             .add(binding);
                 }
             }
@@ -283,7 +283,7 @@ final class ConditionReader {
     private List<Comparison> restate(Match match, Match target) {
         Expression.Variable from = match.source();
         Expression.Variable to = target.source();
-        Comparison comparison = match.choices().get(0);
+        Comparison comparison = match.choices().getFirst();
         if (from == null || to == null || to.table() == null || !comparison.exact()) {
             return List.of();
         }
@@ -291,7 +291,7 @@ final class ConditionReader {
                 .filter(column -> Objects.requireNonNull(column.variable()).item() == to.item())
                 .map(column -> comparison.between(
                         comparison.own(),
-                        Objects.requireNonNull(tracer.trace(column, false)).get(0)))
+                        Objects.requireNonNull(tracer.trace(column, false)).getFirst()))
                 .toList();
     }
 }

@@ -37,7 +37,7 @@ sealed interface Edge {
         }
 
         TableUse source() {
-            return comparisons.get(0).source().use();
+            return comparisons.getFirst().source().use();
         }
 
         /** Drops the comparisons that a unique key makes unnecessary, so that triggers record less. */
@@ -73,7 +73,7 @@ sealed interface Edge {
         }
 
         private boolean isKeyPrefix() {
-            return columns().stream().allMatch(terms().get(0).use().table::isKeyPrefix);
+            return columns().stream().allMatch(terms().getFirst().use().table::isKeyPrefix);
         }
 
         private static boolean hasSameNames(Comparison comparison) {
@@ -81,7 +81,7 @@ sealed interface Edge {
         }
 
         private static String name(Term term) {
-            return term.use().table.column(term.columns().get(0)).name();
+            return term.use().table.column(term.columns().getFirst()).name();
         }
 
         private Stream<Comparison> equalities() {
@@ -92,9 +92,9 @@ sealed interface Edge {
             List<Integer> equated = equalities()
                     .map(side)
                     .filter(Term::isColumn)
-                    .map(term -> term.columns().get(0))
+                    .map(term -> term.columns().getFirst())
                     .toList();
-            return side.apply(comparisons.get(0)).use().table.uniqueKeyWithin(equated);
+            return side.apply(comparisons.getFirst()).use().table.uniqueKeyWithin(equated);
         }
     }
 }

@@ -92,7 +92,7 @@ final class FilterPushdown {
 
     /** Returns one term from each list, for every use that all lists reach. */
     static List<List<Term>> byUse(List<List<Term>> lists) {
-        return lists.get(0).stream()
+        return lists.getFirst().stream()
                 .map(Term::use)
                 .distinct()
                 .map(use -> lists.stream()
@@ -234,7 +234,7 @@ final class FilterPushdown {
         return term.isColumn()
                 && (table.uniqueKeyWithin(term.columns()).isPresent()
                         || (term.type().is("numeric", "bpchar")
-                                && table.column(term.columns().get(0)).sized()));
+                                && table.column(term.columns().getFirst()).sized()));
     }
 
     /** Each node type has its own name for the collation of its result. */

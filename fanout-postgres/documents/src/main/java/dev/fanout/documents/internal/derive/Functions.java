@@ -89,7 +89,7 @@ final class Functions {
     boolean castsElements(Expression cast) {
         Call call = call(cast.child("elemexpr"));
         return call != null
-                && call.operands().get(0).is("CASETESTEXPR")
+                && call.operands().getFirst().is("CASETESTEXPR")
                 && cast.node().number("resulttypmod") < 0;
     }
 
@@ -108,7 +108,7 @@ final class Functions {
         // The operators of enums and ranges take pseudo-types.
         return new Call(
                 List.of(operand),
-                terms -> to.category().equals("P") ? terms.get(0) : conversions.cast(terms.get(0), to));
+                terms -> to.category().equals("P") ? terms.getFirst() : conversions.cast(terms.getFirst(), to));
     }
 
     private @Nullable Call operator(Expression call) {
@@ -212,12 +212,13 @@ final class Functions {
             return null;
         }
         String cast = "::character varying(" + (Integer.parseInt(modifier.sql()) - MODIFIER_OFFSET) + ")";
-        return new Call(List.of(text), terms -> combine(terms, terms.get(0).sql() + cast, result));
+        return new Call(List.of(text), terms -> combine(terms, terms.getFirst().sql() + cast, result));
     }
 
     private @Nullable Call subscript(Expression access) {
         List<Expression> indexes = access.children("refupperindexpr");
-        Constant index = indexes.size() == 1 && !access.node().has("reflowerindexpr") ? constant(indexes.get(0)) : null;
+        Constant index =
+                indexes.size() == 1 && !access.node().has("reflowerindexpr") ? constant(indexes.getFirst()) : null;
         SqlType container = catalog.type(access.node().oid("refcontainertype"));
         if (index == null || (container.element() == 0 && !container.is("jsonb"))) {
             return null;
@@ -225,7 +226,8 @@ final class Functions {
         SqlType result = catalog.type(access.node().oid("refrestype"));
         return new Call(
                 List.of(access.child("refexpr")),
-                terms -> combine(terms, "(" + terms.get(0).sql() + ")[" + index.sql() + "]::" + result.name(), result));
+                terms -> combine(
+                        terms, "(" + terms.getFirst().sql() + ")[" + index.sql() + "]::" + result.name(), result));
     }
 
     private boolean hasSafeConstants(Expression call) {
@@ -250,7 +252,7 @@ final class Functions {
                 all.add(
                         constant == null
                                 ? terms.get(operands.indexOf(argument))
-                                : Term.constant(terms.get(0).use(), constant.sql(), constant.type()));
+                                : Term.constant(terms.getFirst().use(), constant.sql(), constant.type()));
             }
             return builder.build(all);
         });
@@ -277,15 +279,15 @@ final class Functions {
                         ? terms
                         : terms.stream()
                                 .skip(1)
-                                .flatMap(term -> Stream.of(terms.get(0), term))
+                                .flatMap(term -> Stream.of(terms.getFirst(), term))
                                 .skip(1)
                                 .toList());
     }
 
     /** Supports only {@code %s}. */
     private @Nullable Term format(List<Term> terms) {
-        Matcher literal =
-                Pattern.compile("'((?:[^%']|%s)*)'::text").matcher(terms.get(0).sql());
+        Matcher literal = Pattern.compile("'((?:[^%']|%s)*)'::text")
+                .matcher(terms.getFirst().sql());
         String[] texts = literal.matches() ? literal.group(1).split("%s", -1) : new String[0];
         if (texts.length != terms.size()) {
             return null;
@@ -293,7 +295,7 @@ final class Functions {
         return concatenate(IntStream.range(0, texts.length)
                 .boxed()
                 .flatMap(i -> Stream.of(
-                        terms.get(i), Term.constant(terms.get(0).use(), "'" + texts[i] + "'::text", SqlType.TEXT)))
+                        terms.get(i), Term.constant(terms.getFirst().use(), "'" + texts[i] + "'::text", SqlType.TEXT)))
                 .skip(1)
                 .toList());
     }
@@ -330,6 +332,6 @@ final class Functions {
                         && operands.stream().anyMatch(term -> term.loose() || term.elements() != null))) {
             return null;
         }
-        return (operands.isEmpty() ? terms : operands).get(0).computed(sql, result);
+        return (operands.isEmpty() ? terms : operands).getFirst().computed(sql, result);
     }
 }

@@ -25,7 +25,7 @@ final class LookupWriter {
         this.conversions = conversions;
         this.table = table;
         this.path = path;
-        this.key = path.get(0).columns();
+        this.key = path.getFirst().columns();
     }
 
     /** Can be called once. */
@@ -39,7 +39,7 @@ final class LookupWriter {
     }
 
     private boolean keyIsId() {
-        return path.get(0) instanceof Edge.ToId id
+        return path.getFirst() instanceof Edge.ToId id
                 && id.terms().size() == key.size()
                 && id.terms().stream()
                         .allMatch(term -> term.isColumn()
@@ -66,13 +66,13 @@ final class LookupWriter {
 
     /** Returns whether the first step can take the form {@code column = any(?)}. */
     private boolean startsWithSimpleEquality() {
-        if (!(path.get(0) instanceof Edge.ToUse step) || step.comparisons().size() > 1) {
+        if (!(path.getFirst() instanceof Edge.ToUse step) || step.comparisons().size() > 1) {
             return false;
         }
-        Comparison only = step.comparisons().get(0);
+        Comparison only = step.comparisons().getFirst();
         return only.exact()
                 && only.own().isColumn()
-                && only.own().type().isLike(keyType(key.get(0)))
+                && only.own().type().isLike(keyType(key.getFirst()))
                 && only.source().elements() == null;
     }
 
@@ -86,7 +86,7 @@ final class LookupWriter {
             }
             String searched = operand(comparison.source(), comparison, position + 1);
             if (simple) {
-                conditions.add(searched + " = any(" + parameter(key.get(0)) + ")");
+                conditions.add(searched + " = any(" + parameter(key.getFirst()) + ")");
             } else {
                 String own = operand(comparison.own(), comparison, position);
                 String operator = " " + comparison.operator().sql().replace("?", "??") + " ";

@@ -44,7 +44,7 @@ final class PathFinder {
     private List<Edge> prepend(Edge.ToUse edge, List<Edge> rest) {
         Edge.ToUse step =
                 new Edge.ToUse(edge.comparisons().stream().map(this::searchable).toList());
-        Edge merged = skip(step, rest.get(0));
+        Edge merged = skip(step, rest.getFirst());
         return Stream.concat(
                         Stream.of(merged == null ? step : merged), rest.stream().skip(merged == null ? 0 : 1))
                 .toList();
@@ -71,7 +71,7 @@ final class PathFinder {
             if (comparison.exact()
                     && comparison.source().isColumn()
                     && comparison.own().elements() == null) {
-                int column = comparison.source().columns().get(0);
+                int column = comparison.source().columns().getFirst();
                 Term value = conversions.cast(
                         comparison.own(), catalog.type(table.column(column).type()));
                 if (value != null) {
@@ -104,7 +104,7 @@ final class PathFinder {
     private @Nullable Term substitute(Term term, Map<Integer, Term> known) {
         IntFunction<Term> value = column -> Objects.requireNonNull(known.get(column));
         if (term.isColumn()) {
-            return conversions.cast(value.apply(term.columns().get(0)), term.type());
+            return conversions.cast(value.apply(term.columns().getFirst()), term.type());
         }
         if (term.elements() != null
                 || known.values().stream().anyMatch(each -> each.type().collatable() && each.isCollated())) {

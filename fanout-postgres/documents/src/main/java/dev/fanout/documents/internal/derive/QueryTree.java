@@ -31,7 +31,7 @@ public final class QueryTree {
         }
         List<QueryTree> found = new ArrayList<>();
         value(tokens, found);
-        return found.get(0);
+        return found.getFirst();
     }
 
     /** Consumes one value, adds the nodes in it to {@code found}, and returns its first token. */
@@ -95,7 +95,7 @@ public final class QueryTree {
 
     /** Returns the first node of a field that must have one. */
     QueryTree node(String field) {
-        return nodes(field).get(0);
+        return nodes(field).getFirst();
     }
 
     public boolean flag(String field) {

@@ -150,7 +150,7 @@ final class Scope {
     }
 
     Join where() {
-        return joins.get(0);
+        return joins.getFirst();
     }
 
     boolean isSetOperation() {

@@ -150,7 +150,8 @@ final class ValueTracer {
         }
         if (call.operands().size() == 1) {
             return map(
-                    trace(call.operands().get(0), false), term -> call.builder().build(List.of(term)));
+                    trace(call.operands().getFirst(), false),
+                    term -> call.builder().build(List.of(term)));
         }
         List<Term> operands = new ArrayList<>();
         for (Expression operand : call.operands()) {
@@ -158,7 +159,7 @@ final class ValueTracer {
             if (terms == null || terms.size() != 1) {
                 return null;
             }
-            operands.add(terms.get(0));
+            operands.add(terms.getFirst());
         }
         Term result = operands.stream().map(Term::use).distinct().count() == 1
                 ? call.builder().build(operands)

@@ -92,7 +92,7 @@ public final class DeletionGuard {
                                 row.getBoolean(5)),
                         absent,
                         context.name())
-                .get(0);
+                .getFirst();
         Set<String> refused = new HashSet<>(state.held());
         if (context.definition().deletionLimit < 1 && (state.uncounted() || isPlanOutdated())) {
             refused.addAll(refuseUnverified(without(absent, refused), state, small));
@@ -114,7 +114,7 @@ public final class DeletionGuard {
                                 context.name(),
                                 plan.fingerprint(),
                                 plan.snapshot().state())
-                        .get(0);
+                        .getFirst();
     }
 
     private List<String> refuseUnverified(List<String> ids, State state, boolean small) throws SQLException {

@@ -62,7 +62,7 @@ public final class DocumentComparer {
             return new Missing(ids, ids.size() == limit ? ids.get(limit - 1) : last);
         };
         return Sql.query(tx, sql.fill("sweep/list-missing", Map.of("ids", list.text())), mapper, arguments.toArray())
-                .get(0);
+                .getFirst();
     }
 
     /** Adds the differences to {@code found}, and returns the ids that a slow load has left for another transaction. */

@@ -8,8 +8,8 @@ import java.time.Duration;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
+import java.util.SequencedMap;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -55,7 +55,7 @@ public final class LoadHistory {
 
     private final Supplier<Duration> callTimeout;
     private final QueryShapes shapes;
-    private final Map<String, Suspect> suspects = new LinkedHashMap<>();
+    private final SequencedMap<String, Suspect> suspects = new LinkedHashMap<>();
     private final AtomicLong publishedBytes = new AtomicLong();
     private int batchSize = Integer.MAX_VALUE;
     private int successes;
@@ -138,12 +138,12 @@ public final class LoadHistory {
         if (ids.size() > 1) {
             batchSize = (ids.size() + FACTOR - 1) / FACTOR;
         } else if (timedOut) {
-            suspects.computeIfAbsent(ids.get(0), id -> new Suspect()).timedOutAt = System.nanoTime();
+            suspects.computeIfAbsent(ids.getFirst(), id -> new Suspect()).timedOutAt = System.nanoTime();
             if (suspects.size() > MAX_SUSPECTS) {
-                suspects.remove(suspects.keySet().iterator().next());
+                suspects.pollFirstEntry();
             }
         } else {
-            suspects.remove(ids.get(0));
+            suspects.remove(ids.getFirst());
         }
     }
 
@@ -181,7 +181,7 @@ public final class LoadHistory {
     }
 
     synchronized void probed(String id, long nanos, @Nullable String failure) {
-        Suspect suspect = suspects.computeIfAbsent(id, unused -> new Suspect());
+        Suspect suspect = suspects.computeIfAbsent(id, _ -> new Suspect());
         suspect.probe = new Probe(failure);
         long now = System.nanoTime();
         if (failure == null) {

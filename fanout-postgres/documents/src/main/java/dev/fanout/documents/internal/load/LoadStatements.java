@@ -153,7 +153,7 @@ final class LoadStatements {
                         tx,
                         "explain (format json) " + query.text(),
                         query.arguments().toArray())
-                .get(0));
+                .getFirst());
         return cost.find() ? Double.parseDouble(cost.group(1)) : Double.NaN;
     }
 

@@ -85,7 +85,7 @@ final class PageSplitter {
         // A probe can take long, so it waits until nothing else loads. If all documents are slow, it raises their
         // limit.
         if (!loaded && left.size() > (ordinary.isEmpty() ? 0 : 2)) {
-            history.requestProbe(left.get(0));
+            history.requestProbe(left.getFirst());
         }
         left.addAll(ordinary.subList(done, ordinary.size()));
         return left;
@@ -107,7 +107,7 @@ final class PageSplitter {
             // The connection may be lost: a Java loader has hung, or HikariCP has closed it after SQLSTATE 0A000.
             history.failed(ids, timedOut);
             if (Failures.mayDependOnValue(failure) && ids.size() == 1 && tx.isClosed()) {
-                history.probed(ids.get(0), 0, Failures.describeDocument(failure));
+                history.probed(ids.getFirst(), 0, Failures.describeDocument(failure));
             }
             undo(failure);
             if (Failures.mayDependOnValue(failure)) {
@@ -119,10 +119,10 @@ final class PageSplitter {
                 return failure;
             }
             if (isPossible(ids)) {
-                work.failed(ids.get(0), Failures.describeDocument(failure));
+                work.failed(ids.getFirst(), Failures.describeDocument(failure));
             } else {
                 begin(history.fullLimit());
-                work.impossible(ids.get(0));
+                work.impossible(ids.getFirst());
             }
             return null;
         }

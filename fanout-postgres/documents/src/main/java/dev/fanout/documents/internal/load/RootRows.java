@@ -76,7 +76,7 @@ final class RootRows {
         List<String> names = key.stream().map(Column::name).toList();
         List<Boolean> secured =
                 Sql.query(tx, sql.get("is-root-table"), row -> row.getBoolean(1), relation.oid(), names);
-        if (secured.isEmpty() || (secured.get(0) && mayHideRows(relation))) {
+        if (secured.isEmpty() || (secured.getFirst() && mayHideRows(relation))) {
             return Optional.empty();
         }
         List<String> quoted = names.stream().map(Sql::quote).toList();

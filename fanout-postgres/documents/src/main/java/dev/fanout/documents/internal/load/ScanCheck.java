@@ -98,7 +98,7 @@ public final class ScanCheck {
 
     private String explain(String query, List<Object> arguments) throws SQLException {
         return Sql.texts(tx, "explain (format json) " + query, arguments.toArray())
-                .get(0);
+                .getFirst();
     }
 
     private Set<Long> planned(String explained) throws SQLException {

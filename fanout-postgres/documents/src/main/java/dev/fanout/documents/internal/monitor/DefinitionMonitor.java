@@ -197,7 +197,7 @@ public final class DefinitionMonitor {
                         plan.fingerprint(),
                         context.declaration(),
                         plan.snapshot().state())
-                .get(0);
+                .getFirst();
         sql.call(tx, "check-coverage")
                 .set("migrated", migrated)
                 .set("definition", context.name())

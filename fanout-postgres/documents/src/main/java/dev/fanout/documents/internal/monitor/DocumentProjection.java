@@ -25,7 +25,7 @@ public abstract class DocumentProjection implements Projection, PeriodicWork {
 
     @Override
     public Outcome apply(Event event) {
-        return apply(List.of(event)).get(0);
+        return apply(List.of(event)).getFirst();
     }
 
     @Override

@@ -25,6 +25,6 @@ record Probe(String stamp, long hash, boolean due, String sizes) {
                 .set("declaration", context.declaration())
                 .set("large_rows", ScanCheck.LARGE)
                 .query(row -> new Probe(row.getString(1), row.getLong(2), row.getBoolean(3), row.getString(4)))
-                .get(0);
+                .getFirst();
     }
 }

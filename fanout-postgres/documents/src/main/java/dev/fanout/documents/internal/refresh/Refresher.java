@@ -223,14 +223,14 @@ public final class Refresher extends DocumentProjection {
                 }
                 return loaded;
             }
-            int done = advance(tx, plan, job, pages.get(0));
+            int done = advance(tx, plan, job, pages.getFirst());
             loaded += done;
             if (taken >= most
-                    || done < pages.get(0).ids().size()
+                    || done < pages.getFirst().ids().size()
                     || System.nanoTime() - end >= 0
                     || history.publishedBytes().get() >= byteLimit
                     || Sql.query(tx, sql.get("is-blocking"), row -> row.getBoolean(1))
-                            .get(0)) {
+                            .getFirst()) {
                 return loaded;
             }
         }
@@ -280,7 +280,7 @@ public final class Refresher extends DocumentProjection {
                         row -> new Counts(row.getLong(1), row.getLong(2), row.getBoolean(3)),
                         job.no(),
                         context.name())
-                .get(0);
+                .getFirst();
         boolean held = job.state().equals("held");
         boolean allowed = !held
                 && !counts.repeatsHold()

@@ -108,7 +108,7 @@ public final class ChangeResolver {
         List<Change> changes = taken.stream().map(Taken::change).toList();
         int bulkLimit = countKeys(changes, true) > page ? BULK_KEYS : Integer.MAX_VALUE;
         resolve(tx, plan, changes, late && countKeys(changes, false) > page ? 0 : bulkLimit);
-        return taken.get(0).more() ? Batch.FULL : Batch.LAST;
+        return taken.getFirst().more() ? Batch.FULL : Batch.LAST;
     }
 
     private static int countKeys(List<Change> changes, boolean bulk) {
@@ -178,7 +178,7 @@ public final class ChangeResolver {
                     refreshAll = true;
                 } else {
                     (change.keys().size() > deferAbove ? later : now)
-                            .computeIfAbsent(target.dependency(), unused -> new LinkedHashSet<>())
+                            .computeIfAbsent(target.dependency(), _ -> new LinkedHashSet<>())
                             .addAll(Keys.reorder(change.keys(), target.recorded(), target.needed()));
                 }
             }
@@ -193,14 +193,14 @@ public final class ChangeResolver {
             if (found.isPresent()) {
                 ids.addAll(found.get());
             } else {
-                later.computeIfAbsent(entry.getKey(), unused -> new LinkedHashSet<>())
+                later.computeIfAbsent(entry.getKey(), _ -> new LinkedHashSet<>())
                         .addAll(entry.getValue());
             }
         }
         Map<Dependency, Set<String>> united = new HashMap<>();
-        later.forEach((dependency, keys) -> united.computeIfAbsent(
-                        plan.unitedLookups(dependency), unused -> new LinkedHashSet<>())
-                .addAll(keys));
+        later.forEach(
+                (dependency, keys) -> united.computeIfAbsent(plan.unitedLookups(dependency), _ -> new LinkedHashSet<>())
+                        .addAll(keys));
         for (Map.Entry<Dependency, Set<String>> entry : united.entrySet()) {
             jobs.change(entry.getKey(), entry.getValue());
         }

@@ -139,7 +139,7 @@ public final class OpenDefinition {
     }
 
     private AnalyzedDefinition analyze() {
-        return call(tx -> transactions.describe(tx, unused -> new DefinitionAnalyzer(definition, sql, tx).analyze()));
+        return call(tx -> transactions.describe(tx, _ -> new DefinitionAnalyzer(definition, sql, tx).analyze()));
     }
 
     /**
@@ -254,7 +254,7 @@ public final class OpenDefinition {
                         row -> new Holder(row.getString(1), row.getBoolean(2)),
                         declaration,
                         name())
-                .get(0);
+                .getFirst();
         String fingerprint = current.fingerprint();
         if (fingerprint.equals(previous.fingerprint())) {
             return;

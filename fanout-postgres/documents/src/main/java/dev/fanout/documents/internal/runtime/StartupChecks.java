@@ -56,7 +56,7 @@ final class StartupChecks {
                         definition.changesStream(),
                         definition.name,
                         definition.name)
-                .get(0);
+                .getFirst();
         if (streams.rival().isPresent()) {
             throw definition.refused("stream " + streams.rival().get() + " carries the entity type " + definition.name
                     + ", whose versions the documents would share; give the documents another name");
@@ -69,7 +69,7 @@ final class StartupChecks {
     /** MUST precede the start, so that no child is backfilled or passes a document under an outdated list. */
     private void declarePartialChildren(Connection tx) throws SQLException {
         if (Sql.query(tx, sql.get("can-decline-backfill"), row -> row.getBoolean(1))
-                .get(0)) {
+                .getFirst()) {
             context.storePartialChildren(tx);
             Sql.run(tx, sql.get("decline-backfill"), definition.partialChildren);
         }
@@ -87,7 +87,7 @@ final class StartupChecks {
      */
     private void checkDuplicates(Connection tx) throws SQLException {
         if (Sql.query(tx, sql.get("is-registered"), row -> row.getBoolean(1), definition.name, plan.fingerprint())
-                .get(0)) {
+                .getFirst()) {
             return;
         }
         Savepoint before = tx.setSavepoint();
@@ -102,7 +102,7 @@ final class StartupChecks {
         }
         if (!duplicates.isEmpty()) {
             throw definition.refused(
-                    "the query returns several rows with the id " + FanoutException.oneLine(duplicates.get(0))
+                    "the query returns several rows with the id " + FanoutException.oneLine(duplicates.getFirst())
                             + "; aggregate the joined rows, or name the whole key in idColumns(..)");
         }
     }

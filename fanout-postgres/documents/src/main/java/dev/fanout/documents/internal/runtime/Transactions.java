@@ -94,7 +94,7 @@ public final class Transactions {
                         row -> new Begun(row.getBoolean(1), row.getString(2), row.getInt(3)),
                         definition.allowRowSecurity,
                         definition.loader == null ? "15s" : "60s")
-                .get(0);
+                .getFirst();
         if (begun.rights() != null) {
             discardOutdatedPlans(tx, begun.backend(), begun.rights());
         }

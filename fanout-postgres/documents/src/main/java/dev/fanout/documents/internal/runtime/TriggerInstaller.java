@@ -84,6 +84,6 @@ final class TriggerInstaller {
 
     private String token(Connection tx, TriggerScript triggers) throws SQLException {
         return Sql.texts(tx, sql.get("trigger/read-token"), triggers.schema(), triggers.function())
-                .get(0);
+                .getFirst();
     }
 }

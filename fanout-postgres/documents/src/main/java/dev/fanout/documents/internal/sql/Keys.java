@@ -22,7 +22,7 @@ public final class Keys {
 
     public static String join(List<String> parts) {
         return parts.size() == 1
-                ? parts.get(0)
+                ? parts.getFirst()
                 : parts.stream()
                         .map(part -> part.replace("%", "%25").replace(":", "%3A"))
                         .collect(Collectors.joining(":"));
@@ -34,7 +34,7 @@ public final class Keys {
                 .map(column -> "(" + column + "::text collate \"C\")")
                 .toList();
         return texts.size() == 1
-                ? texts.get(0)
+                ? texts.getFirst()
                 : texts.stream()
                         .map(text -> "replace(replace(" + text + ", '%', '%25'), ':', '%3A')")
                         .collect(Collectors.joining(" || ':' || ", "(", ")"));
@@ -64,7 +64,7 @@ public final class Keys {
             return keys;
         }
         List<List<String>> values = columns(keys, from.size());
-        return IntStream.range(0, values.get(0).size())
+        return IntStream.range(0, values.getFirst().size())
                 .mapToObj(row -> join(to.stream()
                         .map(name -> values.get(from.indexOf(name)).get(row))
                         .toList()))

@@ -21,7 +21,7 @@ final class BacklogBarrier {
                 tx.query("read-backlog", row -> row.getLong(1), tx.definition().resolvingChildren(), tx.name());
         while (stage <= LAST_STAGE && times.get(stage) > reachedAt) {
             stage++;
-            reachedAt = times.get(0);
+            reachedAt = times.getFirst();
         }
         return stage > LAST_STAGE;
     }

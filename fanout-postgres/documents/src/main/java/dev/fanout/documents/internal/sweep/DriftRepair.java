@@ -122,10 +122,10 @@ final class DriftRepair {
                 .set("definition", tx.name())
                 .set("children", children)
                 .query(row -> row.getBoolean(1))
-                .get(0);
+                .getFirst();
     }
 
     private static @Nullable String first(List<String> ids) {
-        return ids.isEmpty() ? null : ids.get(0);
+        return ids.isEmpty() ? null : ids.getFirst();
     }
 }

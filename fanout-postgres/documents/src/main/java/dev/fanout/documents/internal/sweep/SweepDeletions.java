@@ -29,7 +29,7 @@ final class SweepDeletions {
                         row -> new Counts(row.getLong(1), row.getLong(2), row.getBoolean(3)),
                         pass,
                         tx.name())
-                .get(0);
+                .getFirst();
     }
 
     /** Deletes one page, and returns whether more may remain. After a migration or a deploy, the next pass counts again. */

@@ -17,9 +17,9 @@ import dev.fanout.internal.store.Layout;
 import dev.fanout.internal.store.Storage;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.postgres.tests.kit.Engines;
-import dev.fanout.testkit.fixture.PgBouncer;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
+import dev.fanout.testkit.fixture.PgBouncer;
 import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
 import java.sql.ResultSet;
@@ -40,7 +40,6 @@ import org.postgresql.copy.CopyIn;
 /** The server ends a transaction that is idle for half a lease, but a running node keeps it open for its handler. */
 @FanoutTest
 @Tag("long")
-@Tag("java17")
 @Tag("timing")
 class IdleTransactionsTest {
 

@@ -142,7 +142,7 @@ class RetryScheduleTest {
         Fanout<Connection> fanout = Engines.on(pool)
                 .settings(Engines.BRISK.attempts(1).undecidedFor(Duration.ofMillis(200)))
                 .instanceFilter("check", config -> event -> handle(event).acknowledged())
-                .child(child.name(), unused -> child)
+                .child(child.name(), _ -> child)
                 .build();
         engines.add(fanout);
         fanout.start();

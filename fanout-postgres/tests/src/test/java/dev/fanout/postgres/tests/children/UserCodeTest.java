@@ -31,7 +31,6 @@ import org.junit.jupiter.api.Test;
 /** Whatever user code does on a worker's thread, the worker goes on. */
 @FanoutTest
 @Tag("long")
-@Tag("java17")
 class UserCodeTest {
 
     private final TestDatabase database;

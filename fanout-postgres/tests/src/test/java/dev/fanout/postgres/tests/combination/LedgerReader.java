@@ -39,7 +39,7 @@ final class LedgerReader implements AutoCloseable {
     }
 
     void start(DataSource pool) {
-        var unused = thread.scheduleWithFixedDelay(() -> read(pool), 0, 10, TimeUnit.MILLISECONDS);
+        var _ = thread.scheduleWithFixedDelay(() -> read(pool), 0, 10, TimeUnit.MILLISECONDS);
     }
 
     private void read(DataSource pool) {

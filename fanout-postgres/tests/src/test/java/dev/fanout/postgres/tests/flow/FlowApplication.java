@@ -57,7 +57,7 @@ public final class FlowApplication implements AutoCloseable {
                 .child(CHILD, child -> child.of("orders").projection(this::call).concurrency(THREADS))
                 .build();
         fanout.start();
-        var unused = ticker.scheduleWithFixedDelay(
+        var _ = ticker.scheduleWithFixedDelay(
                 () -> millis.addAndGet(TICK_MILLIS), TICK_MILLIS, TICK_MILLIS, TimeUnit.MILLISECONDS);
         append("warm-up", 0, 1);
         waitUntil(() -> !delivered.isEmpty());

@@ -21,7 +21,6 @@ import org.postgresql.ds.PGSimpleDataSource;
 /** A shutdown hook closes the engine during a suspected event's call, which ignores the interrupt. */
 @FanoutTest
 @Tag("long")
-@Tag("java17")
 @Tag("core")
 class ShutdownDuringCallTest {
 

@@ -38,7 +38,6 @@ import org.postgresql.ds.PGSimpleDataSource;
 @FanoutTest
 @Timeout(180)
 @Tag("long")
-@Tag("java17")
 class SilenceTest {
 
     /** For a machine that is busy with everything else, on top of what is promised. */

@@ -29,7 +29,6 @@ import org.junit.jupiter.api.Test;
 /** Guards against this failure: heartbeats starved among handlers, or ended before the last handler did. */
 @FanoutTest
 @Tag("long")
-@Tag("java17")
 @Tag("core")
 class BusyOwnerTest {
 

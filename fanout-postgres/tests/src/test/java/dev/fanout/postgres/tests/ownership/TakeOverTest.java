@@ -31,7 +31,6 @@ import org.junit.jupiter.api.Test;
 /** Guards against this failure: leadership stayed until its timeout; a slow handler blocked everybody. */
 @FanoutTest
 @Tag("long")
-@Tag("java17")
 @Tag("core")
 class TakeOverTest {
 

@@ -29,7 +29,6 @@ import org.junit.jupiter.api.Test;
 @FanoutTest
 @Tag("long")
 @Tag("timing")
-@Tag("java17")
 class AbandonedItemsTest {
 
     private static final Duration PATIENCE = Duration.ofSeconds(60);

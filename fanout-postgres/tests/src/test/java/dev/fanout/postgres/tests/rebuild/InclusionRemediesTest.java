@@ -77,9 +77,9 @@ class InclusionRemediesTest {
         if (atRunTime) {
             deploy(sales()).children().attach(child);
         } else {
-            deploy(sales().child("revenue", unused -> child));
+            deploy(sales().child("revenue", _ -> child));
         }
-        Fanout<Connection> fanout = deploy(sales().child("revenue", unused -> child));
+        Fanout<Connection> fanout = deploy(sales().child("revenue", _ -> child));
         append(fanout, "o2");
 
         assertThat(rows).containsExactly("o2");
@@ -163,8 +163,7 @@ class InclusionRemediesTest {
                 .contains("import the current state of the entities of the streams [customers] into stream 'reports'");
 
         List<Baseline.Row> customers = List.of(new Baseline.Row("c1", saved("c1")));
-        fanout.rebuilds()
-                .importBaseline("shop", (tx, after, limit) -> after == null ? customers : List.of(), unused -> {});
+        fanout.rebuilds().importBaseline("shop", (tx, after, limit) -> after == null ? customers : List.of(), _ -> {});
         rebuild(fanout, "revenue");
         assertThat(rows).containsExactly("c1");
         assertThat(fanout.status().problems()).extracting(Problem::kind).doesNotContain("rebuild_incomplete");

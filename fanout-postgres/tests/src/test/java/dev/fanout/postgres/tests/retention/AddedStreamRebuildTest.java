@@ -195,7 +195,7 @@ class AddedStreamRebuildTest {
 
         @Override
         public Versions open(int generation) {
-            return generations.computeIfAbsent(generation, unused -> new Versions());
+            return generations.computeIfAbsent(generation, _ -> new Versions());
         }
 
         @Override

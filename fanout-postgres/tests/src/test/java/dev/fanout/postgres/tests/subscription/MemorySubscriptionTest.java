@@ -47,7 +47,6 @@ import org.junit.jupiter.api.Test;
 
 /** Runs subscriptions on the in-memory store, with real threads. A buffer holds 16 events. */
 @Tag("long")
-@Tag("java17")
 class MemorySubscriptionTest {
 
     private static final Settings SETTINGS =
