@@ -11,7 +11,7 @@ import dev.fanout.Settings;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
-import dev.fanout.testkit.fixture.AuditedMaps;
+import dev.fanout.fixture.AuditedMaps;
 import java.io.BufferedReader;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;

@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
-import dev.fanout.testkit.fixture.SalesTable;
+import dev.fanout.fixture.SalesTable;
 import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;

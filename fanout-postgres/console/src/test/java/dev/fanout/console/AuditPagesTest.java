@@ -10,7 +10,7 @@ import dev.fanout.Settings;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
-import dev.fanout.testkit.fixture.AuditedMaps;
+import dev.fanout.fixture.AuditedMaps;
 import java.sql.Connection;
 import java.time.Duration;
 import java.util.Map;

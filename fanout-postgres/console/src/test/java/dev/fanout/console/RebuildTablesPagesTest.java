@@ -9,7 +9,7 @@ import dev.fanout.Rebuild;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
-import dev.fanout.testkit.fixture.SalesTable;
+import dev.fanout.fixture.SalesTable;
 import java.sql.Connection;
 import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;

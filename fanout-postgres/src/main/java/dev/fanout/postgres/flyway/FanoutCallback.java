@@ -30,8 +30,7 @@ import org.jspecify.annotations.Nullable;
  * <p>The application must declare {@code flyway-core} and {@code flyway-database-postgresql}. Flyway drops this callback if the
  * package {@code db.callback} holds another one. Move that class to another package, and pass both to {@code callbacks}.
  *
- * <p>In Spring Boot, set {@code fanout.migration=flyway}. Do not declare this class as a bean: Spring cannot inspect it with
- * the Flyway version of Boot 3.5.
+ * <p>In Spring Boot, set {@code fanout.migration=flyway}.
  */
 // MUST be compiled against the newest Flyway, whose Callback is generic and needs the compiler's bridge methods.
 public final class FanoutCallback implements Callback {

@@ -47,7 +47,7 @@ class SourcesTest {
                         "fanout-core/src/main",
                         "fanout-postgres/src/main",
                         "fanout-testkit/src/main",
-                        "fanout-testkit/harness/src/main",
+                        "fanout-testkit/harness/src/main/java/dev/fanout/testkit",
                         "fanout-testkit/benchmarks/src/main"))
                 .allSatisfy((place, line) -> assertThat(place).containsPattern(BUILDS_SQL));
     }

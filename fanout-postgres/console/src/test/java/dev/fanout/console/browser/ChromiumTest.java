@@ -11,7 +11,7 @@ import dev.fanout.Outcome;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
-import dev.fanout.testkit.fixture.AuditedMaps;
+import dev.fanout.fixture.AuditedMaps;
 import java.sql.Connection;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;

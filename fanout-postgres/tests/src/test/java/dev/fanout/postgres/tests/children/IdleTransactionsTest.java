@@ -19,7 +19,7 @@ import dev.fanout.postgres.PostgresStore;
 import dev.fanout.postgres.tests.kit.Engines;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
-import dev.fanout.testkit.fixture.PgBouncer;
+import dev.fanout.fixture.PgBouncer;
 import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
 import java.sql.ResultSet;

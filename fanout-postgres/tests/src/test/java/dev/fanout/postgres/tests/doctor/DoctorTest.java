@@ -25,7 +25,7 @@ import dev.fanout.testkit.DatabaseTemplate;
 import dev.fanout.testkit.EmbeddedPostgres;
 import dev.fanout.testkit.TcpProxy;
 import dev.fanout.testkit.TestDatabase;
-import dev.fanout.testkit.fixture.PgBouncer;
+import dev.fanout.fixture.PgBouncer;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.sql.Connection;

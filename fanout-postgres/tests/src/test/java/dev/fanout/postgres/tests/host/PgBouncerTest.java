@@ -20,7 +20,7 @@ import dev.fanout.postgres.tests.kit.Engines;
 import dev.fanout.postgres.tests.kit.Warnings;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
-import dev.fanout.testkit.fixture.PgBouncer;
+import dev.fanout.fixture.PgBouncer;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.ResultSet;

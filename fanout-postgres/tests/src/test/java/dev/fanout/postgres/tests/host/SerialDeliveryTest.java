@@ -13,7 +13,7 @@ import dev.fanout.internal.store.Storage;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
-import dev.fanout.testkit.fixture.PgBouncer;
+import dev.fanout.fixture.PgBouncer;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.Statement;

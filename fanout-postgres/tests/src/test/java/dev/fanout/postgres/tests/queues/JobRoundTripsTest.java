@@ -18,7 +18,7 @@ import dev.fanout.postgres.tests.kit.Engines;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TcpProxy;
 import dev.fanout.testkit.TestDatabase;
-import dev.fanout.testkit.fixture.PgBouncer;
+import dev.fanout.fixture.PgBouncer;
 import java.sql.Connection;
 import java.util.Comparator;
 import java.util.List;
