@@ -110,8 +110,7 @@
     <selenium.version>4.55.0</selenium.version>
     <spring-boot.version>4.2.1</spring-boot.version>
     <!-- The oldest supported line. One packaged application and the sinks' linkage check use it. -->
-    <spring-boot-oldest.version>4.1.3</spring-boot-oldest.version>
-    <spring-boot4.version>4.2.1</spring-boot4.version>
+    <spring-boot-oldest.version>4.1.4</spring-boot-oldest.version>
     <!-- Spring Boot's versions. A module that tests on Boot sets the parent's properties to these, as users get them. -->
     <boot.jackson2.version>2.21.9</boot.jackson2.version>
     <boot.jackson3.version>3.1.9</boot.jackson3.version>

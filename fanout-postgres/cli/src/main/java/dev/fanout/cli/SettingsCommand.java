@@ -105,16 +105,15 @@ final class SettingsCommand implements Action {
     }
 
     private static String format(Object value) {
-        if (value instanceof Optional<?> optional) {
-            return optional.map(SettingsCommand::format).orElse("-");
-        } else if (value instanceof List<?> list) {
-            return list.isEmpty()
-                    ? "-"
-                    : list.stream().map(SettingsCommand::format).collect(Collectors.joining(", "));
-        } else if (value instanceof Boolean flag) {
-            return flag ? "yes" : "no";
-        }
-        return Table.format(value);
+        return switch (value) {
+            case Optional<?> optional -> optional.map(SettingsCommand::format).orElse("-");
+            case List<?> list ->
+                list.isEmpty()
+                        ? "-"
+                        : list.stream().map(SettingsCommand::format).collect(Collectors.joining(", "));
+            case Boolean flag -> flag ? "yes" : "no";
+            default -> Table.format(value);
+        };
     }
 
     private static String describe(String key, String value, Inspector.Kind kind, Map<String, String> declared) {

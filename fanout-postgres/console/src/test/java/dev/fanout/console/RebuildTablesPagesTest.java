@@ -6,10 +6,10 @@ import static org.awaitility.Awaitility.await;
 
 import dev.fanout.Fanout;
 import dev.fanout.Rebuild;
+import dev.fanout.fixture.SalesTable;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
-import dev.fanout.fixture.SalesTable;
 import java.sql.Connection;
 import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.zaxxer.hikari.HikariDataSource;
 import dev.fanout.Fanout;
+import dev.fanout.fixture.PgBouncer;
 import dev.fanout.internal.bridge.DeliveryTransaction;
 import dev.fanout.internal.bridge.SharedTransaction;
 import dev.fanout.internal.store.Cursors;
@@ -13,7 +14,6 @@ import dev.fanout.internal.store.Storage;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
-import dev.fanout.fixture.PgBouncer;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.Statement;
