@@ -79,7 +79,7 @@ final class ClassIndex implements Projection, AuditedStore, AutoCloseable {
     /** Returns all keys at once. A large index would return pages. */
     @Override
     public Audit.Page<Key> keys(@Nullable String position, int limit) throws IOException {
-        List<Key> keys = find(new MatchAllDocsQuery()).stream()
+        List<Key> keys = find(MatchAllDocsQuery.INSTANCE).stream()
                 .map(document -> new Key(document.get("id"), EntityRef.of("class", document.get("id"))))
                 .toList();
         return new Audit.Page<>(keys, null);

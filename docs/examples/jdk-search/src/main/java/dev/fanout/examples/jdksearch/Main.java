@@ -7,9 +7,14 @@ import dev.fanout.console.ConsoleServer;
 import dev.fanout.testkit.EmbeddedPostgres;
 import dev.fanout.testkit.TestDatabase;
 import java.util.concurrent.CompletableFuture;
+import java.util.logging.Level;
+import java.util.logging.Logger;
 
 /** Runs the demo on a temporary PostgreSQL server. */
 public final class Main {
+
+    // A field, because the JDK discards the level of a logger that nothing refers to.
+    private static final Logger VECTOR_LOG = Logger.getLogger("org.apache.lucene.internal.vectorization");
 
     private Main() {}
 
@@ -19,6 +24,8 @@ public final class Main {
      * @throws Exception if a step fails or has a wrong result
      */
     static void main() throws Exception {
+        // Lucene advises the incubating Vector API, which a demo of this size does not need.
+        VECTOR_LOG.setLevel(Level.SEVERE);
         try (EmbeddedPostgres server = EmbeddedPostgres.start();
                 TestDatabase database = server.createDatabase()) {
             JdkTables.create(database, module -> module.startsWith("java."));
