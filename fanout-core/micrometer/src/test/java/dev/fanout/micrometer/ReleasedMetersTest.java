@@ -46,7 +46,11 @@ class ReleasedMetersTest {
         database.reset();
         MeterRegistry registry = new SimpleMeterRegistry();
         ObservationRegistry observations = ObservationRegistry.create();
-        observations.observationConfig().observationHandler(new DefaultMeterObservationHandler(registry));
+        observations
+                .observationConfig()
+                .observationHandler(DefaultMeterObservationHandler.builder(registry)
+                        .includeActiveObservationLongTaskTimer(true)
+                        .build());
         Set<String> actual = new TreeSet<>();
 
         try (FanoutMetrics metrics = new FanoutMetrics(Duration.ofMillis(50), Tags.empty());
