@@ -190,8 +190,9 @@
         <axon.version>4.13.0</axon.version>
         <db-scheduler.version>16.7.1</db-scheduler.version>
         <hibernate-search.version>8.1.2.Final</hibernate-search.version>
-        <!-- Hibernate Search 8.1 is built for Hibernate ORM 7.1. -->
+        <!-- Hibernate Search 8.1 is built for Hibernate ORM 7.1 and Lucene 9. -->
         <hibernate.version>7.1.1.Final</hibernate.version>
+        <lucene.version>9.12.3</lucene.version>
       </properties>
       <dependencies>
         <dependency>
