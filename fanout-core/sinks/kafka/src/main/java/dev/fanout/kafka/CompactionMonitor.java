@@ -133,7 +133,7 @@ final class CompactionMonitor {
 
     /** Records an entity type that the sink writes. Records of other types may come from a sink with other keys. */
     void observeType(String topic, String type) {
-        Set<String> types = writtenTypes.computeIfAbsent(topic, unused -> ConcurrentHashMap.newKeySet());
+        Set<String> types = writtenTypes.computeIfAbsent(topic, _ -> ConcurrentHashMap.newKeySet());
         if (types.add(type) && watched.contains(topic)) {
             due.add(topic);
             wake();

@@ -89,7 +89,7 @@ final class Experiment {
         try {
             CompletionService<Trial> finished = new ExecutorCompletionService<>(threads);
             for (Trial trial : trials) {
-                var unused = finished.submit(() -> {
+                var _ = finished.submit(() -> {
                     task.run(trial);
                     return trial;
                 });

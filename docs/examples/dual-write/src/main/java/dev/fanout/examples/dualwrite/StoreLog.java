@@ -85,7 +85,7 @@ final class StoreLog implements AutoCloseable {
                 default -> values.remove(key);
             }
             long at = Long.parseLong(command.group(1) + command.group(2));
-            changes.computeIfAbsent(database, unused -> new ArrayList<>()).add(new Change(at, id, values.get(key)));
+            changes.computeIfAbsent(database, _ -> new ArrayList<>()).add(new Change(at, id, values.get(key)));
         }
         return changes;
     }

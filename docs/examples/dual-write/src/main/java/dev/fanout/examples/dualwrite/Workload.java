@@ -70,25 +70,31 @@ final class Workload {
     }
 
     private void addFaults(Plan.Phase phase, int start) {
-        if (phase.failure() == Failure.KILL) {
-            steps.add(new Step(
-                    start,
-                    new Kill(Stream.generate(this::next).limit(WRITES_PER_KILL).toList())));
-        } else if (phase.failure() == Failure.INVERSION) {
-            for (int at = 0; at < phase.faults(); at += BURST_INTERVAL) {
-                String id = hotItem();
-                List<Write> burst = Stream.generate(() -> write(Write.Kind.PUT, id))
-                        .limit(WRITES_PER_BURST)
-                        .toList();
-                steps.add(new Step(start + at, new Send(burst, List.of())));
+        switch (phase.failure()) {
+            case KILL ->
+                steps.add(new Step(
+                        start,
+                        new Kill(Stream.generate(this::next)
+                                .limit(WRITES_PER_KILL)
+                                .toList())));
+            case INVERSION -> {
+                for (int at = 0; at < phase.faults(); at += BURST_INTERVAL) {
+                    String id = hotItem();
+                    List<Write> burst = Stream.generate(() -> write(Write.Kind.PUT, id))
+                            .limit(WRITES_PER_BURST)
+                            .toList();
+                    steps.add(new Step(start + at, new Send(burst, List.of())));
+                }
             }
-        } else if (phase.failure() == Failure.CUT) {
-            int length = phase.faults() / 2;
-            for (int store = 0; store < plan.stores(); store++) {
-                int from = start + random.nextInt(length);
-                steps.add(new Step(from, new Network(store, true)));
-                steps.add(new Step(from + length, new Network(store, false)));
+            case CUT -> {
+                int length = phase.faults() / 2;
+                for (int store = 0; store < plan.stores(); store++) {
+                    int from = start + random.nextInt(length);
+                    steps.add(new Step(from, new Network(store, true)));
+                    steps.add(new Step(from + length, new Network(store, false)));
+                }
             }
+            case DROPPED_REPLY, NONE -> {}
         }
     }
 
