@@ -23,6 +23,7 @@
   </modules>
 
   <properties>
+    <java.version>25</java.version>
     <maven.compiler.proc>none</maven.compiler.proc>
     <maven.install.skip>true</maven.install.skip>
     <maven.deploy.skip>true</maven.deploy.skip>
