@@ -101,7 +101,7 @@ begin
 end
 $function$;
 
--- function erase_entities (V13, V18, V65)
+-- function erase_entities (V13, V18, V65, V77)
 -- Erases a prefix of the given entities, at least one. For each, under its lock: turns its events into tombstones, appends one more to
 -- every stream that it reached, and clears its state. Leaves an entity alone that has no events since its last erasure.
 -- p_events: the batch ends once it has rewritten that many events · p_channels: the wake channel of each lane
@@ -110,6 +110,7 @@ $function$;
 -- As in V13. Also refuses beside a node whose filters drop tombstones, records the event types, and repeats an erasure that was
 -- made without that check. Such nodes have no partition sets either.
 -- As in V18, but a deletion that passes holds_only_id keeps its type, payload and revision. Its header fanout-erased is 'kept'.
+-- As in V65, but without the check of the nodes. The required version keeps out every node that would drop tombstones.
 CREATE OR REPLACE FUNCTION fanout.erase_entities(p_tenants text[], p_types text[], p_ids text[], p_events integer, p_channels text[], OUT examined integer, OUT existing integer)
  RETURNS record
  LANGUAGE plpgsql
@@ -127,19 +128,9 @@ declare
     v_rows    bigint;
     v_events  bigint := 0;
     v_lanes   integer[] := '{}';
-    v_old     text;
     v_last    fanout.erasure;
     v_types   jsonb := '[]';
 begin
-    -- MUST precede the query: either this transaction sees an old node, or refuse_node_after_erasure sees the erasure.
-    perform pg_catalog.pg_advisory_xact_lock_shared('fanout.node'::pg_catalog.regclass::oid::integer, 1);
-    select pg_catalog.string_agg(n.name, ', ' order by n.name) into v_old from fanout.node n where not n.knows_sets;
-    if v_old is not null then
-        raise exception using errcode = 'object_not_in_prerequisite_state', message = pg_catalog.format(
-            'nodes [%s] run an earlier release, which would drop the tombstones: upgrade or stop them. If they have crashed,'
-            ' a running node removes them after one lease length', v_old);
-    end if;
-
     examined := 0;
     existing := 0;
     for i in 1 .. pg_catalog.cardinality(p_ids) loop
