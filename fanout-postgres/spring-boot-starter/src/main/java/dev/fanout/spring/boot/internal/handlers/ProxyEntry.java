@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.spring.boot.internal.handlers;
 
-import java.util.Optional;
 import dev.fanout.internal.bridge.HandlerEntry;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.jspecify.annotations.Nullable;
@@ -34,7 +34,8 @@ final class ProxyEntry {
         }
         entered.set(true);
         // The target of a scoped proxy can be a proxy too.
-        return call(invocation.getThis(), () -> Optional.ofNullable(invocation.proceed())).orElse(null);
+        return call(invocation.getThis(), () -> Optional.ofNullable(invocation.proceed()))
+                .orElse(null);
     };
 
     /** A call of one of the bean's methods. */
