@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout;
 
-import dev.fanout.internal.bridge.CauseChain;
+import dev.fanout.internal.error.CauseChain;
 import java.util.ArrayDeque;
 import java.util.Collections;
 import java.util.Deque;

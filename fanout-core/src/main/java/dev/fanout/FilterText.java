@@ -3,7 +3,7 @@ package dev.fanout;
 
 import dev.fanout.Filter.Condition;
 import dev.fanout.Filter.Operator;
-import dev.fanout.internal.bridge.JsonText;
+import dev.fanout.internal.text.JsonText;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;

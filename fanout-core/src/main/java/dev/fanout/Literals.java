@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout;
 
-import dev.fanout.internal.bridge.JsonText;
+import dev.fanout.internal.text.JsonText;
 import java.math.BigDecimal;
 import java.math.BigInteger;
 import java.util.Map;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout;
 
-import dev.fanout.internal.bridge.SqlState;
+import dev.fanout.internal.error.SqlState;
 import java.io.IOException;
 import java.lang.reflect.Method;
 import java.util.Comparator;

@@ -2,8 +2,8 @@
 package dev.fanout.postgres;
 
 import dev.fanout.FanoutException;
-import dev.fanout.internal.bridge.AuditedTable;
-import dev.fanout.internal.bridge.ContentDiff;
+import dev.fanout.internal.audit.AuditedTable;
+import dev.fanout.internal.audit.ContentDiff;
 import dev.fanout.postgres.QueryShape.Column;
 import java.util.HashMap;
 import java.util.List;

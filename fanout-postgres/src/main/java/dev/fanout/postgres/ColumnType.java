@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.postgres;
 
-import dev.fanout.internal.bridge.ContentDiff;
+import dev.fanout.internal.audit.ContentDiff;
 import java.math.BigDecimal;
 import java.math.RoundingMode;
 import java.time.DateTimeException;

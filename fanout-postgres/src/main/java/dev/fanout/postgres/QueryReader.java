@@ -6,7 +6,7 @@ import static dev.fanout.postgres.QueryShape.join;
 import dev.fanout.Audit;
 import dev.fanout.EntityRef;
 import dev.fanout.FanoutException;
-import dev.fanout.internal.bridge.SqlErrorRedactor;
+import dev.fanout.internal.error.SqlErrorRedactor;
 import dev.fanout.jdbc.internal.OutsideTransactionConnectionSource;
 import dev.fanout.jdbc.internal.Quoting;
 import dev.fanout.postgres.QueryShape.Column;

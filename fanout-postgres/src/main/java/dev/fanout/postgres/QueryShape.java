@@ -4,7 +4,7 @@ package dev.fanout.postgres;
 import static dev.fanout.FanoutException.oneLine;
 
 import dev.fanout.FanoutException;
-import dev.fanout.internal.bridge.AuditedTable;
+import dev.fanout.internal.audit.AuditedTable;
 import dev.fanout.jdbc.internal.QueryText;
 import dev.fanout.jdbc.internal.Quoting;
 import java.sql.Connection;

@@ -3,8 +3,8 @@ package dev.fanout.postgres;
 
 import dev.fanout.Audit;
 import dev.fanout.EntityRef;
-import dev.fanout.internal.bridge.ContentDiff;
-import dev.fanout.internal.bridge.TypedAuditSource;
+import dev.fanout.internal.audit.ContentDiff;
+import dev.fanout.internal.audit.TypedAuditSource;
 import dev.fanout.postgres.QueryShape.Column;
 import java.sql.Connection;
 import java.sql.SQLException;

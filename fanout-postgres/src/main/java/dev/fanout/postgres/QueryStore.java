@@ -5,7 +5,7 @@ import dev.fanout.Audit;
 import dev.fanout.EntityRef;
 import dev.fanout.Event;
 import dev.fanout.FanoutException;
-import dev.fanout.internal.bridge.AuditedTable;
+import dev.fanout.internal.audit.AuditedTable;
 import dev.fanout.postgres.QueryReader.Row;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;

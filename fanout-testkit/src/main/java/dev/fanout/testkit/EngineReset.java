@@ -3,8 +3,8 @@ package dev.fanout.testkit;
 
 import dev.fanout.Fanout;
 import dev.fanout.internal.bridge.EngineAccess;
-import dev.fanout.internal.bridge.ManagedStore;
 import dev.fanout.internal.bridge.TestResets;
+import dev.fanout.internal.ownership.ManagedStore;
 import dev.fanout.internal.store.EmptiedSchemas;
 import dev.fanout.testkit.internal.Sql;
 import java.sql.Connection;

@@ -4,7 +4,7 @@ package dev.fanout.micrometer;
 import dev.fanout.ClosedException;
 import dev.fanout.Status;
 import dev.fanout.StoreUnavailableException;
-import dev.fanout.internal.bridge.FanoutThread;
+import dev.fanout.internal.call.FanoutThread;
 import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Semaphore;

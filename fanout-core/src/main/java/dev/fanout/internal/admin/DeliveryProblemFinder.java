@@ -2,8 +2,8 @@
 package dev.fanout.internal.admin;
 
 import static dev.fanout.internal.admin.ProblemText.backlog;
-import static dev.fanout.internal.bridge.Units.duration;
 import static dev.fanout.internal.runtime.FailureText.statusLine;
+import static dev.fanout.internal.text.Units.duration;
 
 import dev.fanout.RateLimits;
 import dev.fanout.Status;

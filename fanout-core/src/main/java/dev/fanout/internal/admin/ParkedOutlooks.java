@@ -4,13 +4,13 @@ package dev.fanout.internal.admin;
 import static dev.fanout.internal.admin.ProblemText.count;
 
 import dev.fanout.internal.bridge.ParkedOutlook;
-import dev.fanout.internal.bridge.Units;
 import dev.fanout.internal.failure.FailurePolicy;
 import dev.fanout.internal.store.AttemptLimit;
 import dev.fanout.internal.store.Layout.Attachment;
 import dev.fanout.internal.store.Parked.Action;
 import dev.fanout.internal.store.Parked.RetryState;
 import dev.fanout.internal.store.Storage;
+import dev.fanout.internal.text.Units;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.admin;
 
-import static dev.fanout.internal.bridge.Units.duration;
 import static dev.fanout.internal.problem.RemedyText.tenantOption;
 import static dev.fanout.internal.problem.RemedyText.word;
+import static dev.fanout.internal.text.Units.duration;
 
 import dev.fanout.EntityRef;
 import dev.fanout.Rate;

@@ -2,8 +2,8 @@
 package dev.fanout.internal.admin;
 
 import static dev.fanout.internal.admin.ProblemText.count;
-import static dev.fanout.internal.bridge.Units.duration;
 import static dev.fanout.internal.runtime.FailureText.firstLine;
+import static dev.fanout.internal.text.Units.duration;
 
 import dev.fanout.Rebuild;
 import dev.fanout.Status;

@@ -4,7 +4,7 @@ package dev.fanout.internal.append;
 import dev.fanout.Append;
 import dev.fanout.Status.Problem;
 import dev.fanout.StoreUnavailableException;
-import dev.fanout.internal.bridge.CauseChain;
+import dev.fanout.internal.error.CauseChain;
 import dev.fanout.internal.problem.ProblemKind;
 import dev.fanout.internal.problem.RemedyText;
 import dev.fanout.internal.runtime.AsyncCalls;

@@ -3,7 +3,7 @@ package dev.fanout.internal.append;
 
 import dev.fanout.Append;
 import dev.fanout.Appended;
-import dev.fanout.internal.bridge.HandlerCall;
+import dev.fanout.internal.call.HandlerCall;
 import dev.fanout.internal.store.Appends;
 import java.util.Iterator;
 import java.util.List;

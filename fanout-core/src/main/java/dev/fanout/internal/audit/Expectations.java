@@ -8,7 +8,6 @@ import dev.fanout.DeliveryContext;
 import dev.fanout.EntityRef;
 import dev.fanout.Event;
 import dev.fanout.Payload;
-import dev.fanout.internal.bridge.ContentDiff;
 import dev.fanout.internal.log.WithdrawnEvents;
 import dev.fanout.internal.runtime.ContextCalls;
 import dev.fanout.internal.runtime.SanitizingLogger;

@@ -12,6 +12,7 @@ import dev.fanout.Payload;
 import dev.fanout.Queue;
 import dev.fanout.Status;
 import dev.fanout.StreamSpec;
+import dev.fanout.internal.handler.TypeRouting;
 import dev.fanout.internal.store.Erasures;
 import dev.fanout.internal.store.Layout;
 import dev.fanout.internal.store.TableCopies;

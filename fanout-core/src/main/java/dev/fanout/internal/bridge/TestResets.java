@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.bridge;
 
+import dev.fanout.internal.ownership.ManagedStore;
 import dev.fanout.internal.store.EmptiedSchemas;
 import dev.fanout.internal.store.Platform;
 import java.time.Duration;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Connects the engine with fanout's other modules, apart from the store. Start at {@code EngineAccess}. */
+/** Gives fanout's other modules the operations of a builder or an engine that are not public API. Start at {@code EngineAccess}. */
 @NullMarked
 package dev.fanout.internal.bridge;
 
 import org.jspecify.annotations.NullMarked;
+

@@ -6,7 +6,7 @@ import dev.fanout.Outcome;
 import dev.fanout.Queue.Item;
 import dev.fanout.Queue.Settled;
 import dev.fanout.Settings;
-import dev.fanout.internal.bridge.HandlerEntry;
+import dev.fanout.internal.call.HandlerEntry;
 import dev.fanout.internal.failure.FailurePolicy;
 import dev.fanout.internal.runtime.Backoff;
 import dev.fanout.internal.store.Claims;

@@ -3,11 +3,11 @@ package dev.fanout.internal.delivery;
 
 import dev.fanout.Event;
 import dev.fanout.Outcome;
-import dev.fanout.internal.bridge.Acknowledgements;
-import dev.fanout.internal.bridge.CallThread;
-import dev.fanout.internal.bridge.DeliveryScope;
-import dev.fanout.internal.bridge.DeliveryScope.Sending;
-import dev.fanout.internal.bridge.ReadTrackingList;
+import dev.fanout.internal.call.Acknowledgements;
+import dev.fanout.internal.call.CallThread;
+import dev.fanout.internal.call.DeliveryScope;
+import dev.fanout.internal.call.DeliveryScope.Sending;
+import dev.fanout.internal.call.ReadTrackingList;
 import dev.fanout.internal.failure.FailurePolicy;
 import dev.fanout.internal.runtime.CallWatchdog;
 import dev.fanout.internal.runtime.HangListener;

@@ -3,7 +3,7 @@ package dev.fanout.internal.dispatch;
 
 import dev.fanout.Event;
 import dev.fanout.Outcome;
-import dev.fanout.internal.bridge.Acknowledgements;
+import dev.fanout.internal.call.Acknowledgements;
 import dev.fanout.internal.delivery.DeliveryResult;
 import dev.fanout.internal.dispatch.HoldPolicy.Hold;
 import dev.fanout.internal.failure.CallBudget;

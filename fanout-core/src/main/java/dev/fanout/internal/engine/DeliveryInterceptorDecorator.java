@@ -10,7 +10,7 @@ import dev.fanout.Outcome;
 import dev.fanout.Projection;
 import dev.fanout.TransactionalProjection;
 import dev.fanout.internal.append.FanoutInterceptorChain;
-import dev.fanout.internal.bridge.BatchMethod;
+import dev.fanout.internal.handler.BatchMethod;
 import dev.fanout.internal.runtime.ContextCalls;
 import dev.fanout.internal.topology.LazyGenerationProjection;
 import java.util.List;

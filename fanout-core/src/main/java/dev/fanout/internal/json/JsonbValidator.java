@@ -2,7 +2,7 @@
 package dev.fanout.internal.json;
 
 import dev.fanout.CodecException;
-import dev.fanout.internal.bridge.JsonText;
+import dev.fanout.internal.text.JsonText;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JsonParser;
 import tools.jackson.core.JsonToken;

@@ -2,7 +2,6 @@
 package dev.fanout.internal.rebuild;
 
 import dev.fanout.EntityRef;
-import dev.fanout.internal.bridge.DeliveryTransaction;
 import dev.fanout.internal.store.Cursors;
 import dev.fanout.internal.store.Cursors.Checkpoint;
 import dev.fanout.internal.store.Cursors.Counts;
@@ -11,6 +10,7 @@ import dev.fanout.internal.store.Cursors.Earlier;
 import dev.fanout.internal.store.Cursors.Gate;
 import dev.fanout.internal.store.Cursors.ParkedRecord;
 import dev.fanout.internal.store.Cursors.Parking;
+import dev.fanout.internal.store.DeliveryTransaction;
 import dev.fanout.internal.store.GateCommits;
 import dev.fanout.internal.store.Layout.Attachment;
 import dev.fanout.internal.store.StaleStateException;

@@ -2,7 +2,7 @@
 package dev.fanout.internal.rebuild;
 
 import dev.fanout.Rebuilds.Option;
-import dev.fanout.internal.bridge.ManagedStore;
+import dev.fanout.internal.ownership.ManagedStore;
 import dev.fanout.internal.store.EmptiedSchemas;
 import dev.fanout.internal.store.Layout;
 import dev.fanout.internal.store.Parked.Action;

@@ -5,7 +5,7 @@ import dev.fanout.Event;
 import dev.fanout.FanoutException;
 import dev.fanout.HandlerTimeoutException;
 import dev.fanout.OutageException;
-import dev.fanout.internal.bridge.CallThread;
+import dev.fanout.internal.call.CallThread;
 import dev.fanout.internal.store.Platform;
 import java.time.Duration;
 import java.util.concurrent.RejectedExecutionException;

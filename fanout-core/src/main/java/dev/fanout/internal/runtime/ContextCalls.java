@@ -2,7 +2,7 @@
 package dev.fanout.internal.runtime;
 
 import dev.fanout.DeliveryContext;
-import dev.fanout.internal.bridge.HandlerEntry;
+import dev.fanout.internal.call.HandlerEntry;
 import java.util.Objects;
 import java.util.concurrent.Callable;
 

@@ -4,7 +4,7 @@ package dev.fanout.internal.runtime;
 import dev.fanout.CodecException;
 import dev.fanout.FanoutException;
 import dev.fanout.OutageException;
-import dev.fanout.internal.bridge.CauseChain;
+import dev.fanout.internal.error.CauseChain;
 import dev.fanout.internal.json.JacksonExceptionRedactor;
 import dev.fanout.internal.store.StoredCauses;
 import java.util.ArrayList;

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.runtime;
 
-import dev.fanout.internal.bridge.CauseChain;
-import dev.fanout.internal.bridge.SqlErrorRedactor;
+import dev.fanout.internal.error.CauseChain;
+import dev.fanout.internal.error.SqlErrorRedactor;
 import dev.fanout.internal.json.JacksonExceptionRedactor;
 import java.util.List;
 import java.util.Objects;

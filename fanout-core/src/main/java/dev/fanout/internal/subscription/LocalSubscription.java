@@ -7,7 +7,7 @@ import dev.fanout.Filter;
 import dev.fanout.Subscriber;
 import dev.fanout.Subscriber.Gap;
 import dev.fanout.Subscription;
-import dev.fanout.internal.bridge.HandlerCall;
+import dev.fanout.internal.call.HandlerCall;
 import dev.fanout.internal.runtime.AsyncCalls;
 import dev.fanout.internal.runtime.Backoff;
 import dev.fanout.internal.runtime.SanitizingLogger;

@@ -9,7 +9,7 @@ import dev.fanout.FanoutListener;
 import dev.fanout.Outcome;
 import dev.fanout.Projection;
 import dev.fanout.Settings;
-import dev.fanout.internal.bridge.Acknowledgements;
+import dev.fanout.internal.call.Acknowledgements;
 import dev.fanout.internal.runtime.Backoff;
 import dev.fanout.internal.runtime.DatabaseOutageTracker;
 import dev.fanout.internal.runtime.WorkerRunner;

@@ -10,7 +10,7 @@ import dev.fanout.HandlerTimeoutException;
 import dev.fanout.Outcome;
 import dev.fanout.Settings;
 import dev.fanout.internal.await.WaiterRegistry;
-import dev.fanout.internal.bridge.CallThread;
+import dev.fanout.internal.call.CallThread;
 import dev.fanout.internal.cursor.CursorContext;
 import dev.fanout.internal.cursor.CursorReporter;
 import dev.fanout.internal.cursor.Records;

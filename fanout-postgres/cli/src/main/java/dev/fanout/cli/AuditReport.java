@@ -8,7 +8,7 @@ import dev.fanout.Audits.Summary;
 import dev.fanout.EntityRef;
 import dev.fanout.Status;
 import dev.fanout.internal.bridge.EngineAccess;
-import dev.fanout.internal.bridge.Units;
+import dev.fanout.internal.text.Units;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;

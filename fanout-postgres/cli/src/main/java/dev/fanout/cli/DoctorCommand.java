@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.cli;
 
-import static dev.fanout.internal.bridge.Units.bytes;
+import static dev.fanout.internal.text.Units.bytes;
 
 import dev.fanout.FanoutException;
 import dev.fanout.Status;

@@ -4,7 +4,7 @@ package dev.fanout.cli;
 import dev.fanout.HistoryPolicy;
 import dev.fanout.Inspector;
 import dev.fanout.Rebuilds;
-import dev.fanout.internal.bridge.Units;
+import dev.fanout.internal.text.Units;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.cli;
 
-import dev.fanout.internal.bridge.Units;
+import dev.fanout.internal.text.Units;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;

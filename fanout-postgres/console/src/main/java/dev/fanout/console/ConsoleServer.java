@@ -7,7 +7,7 @@ import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import dev.fanout.console.Console.Request;
 import dev.fanout.console.Console.Response;
-import dev.fanout.internal.bridge.FanoutThread;
+import dev.fanout.internal.call.FanoutThread;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;

@@ -8,7 +8,7 @@ import dev.fanout.ParkedEntity;
 import dev.fanout.Queue;
 import dev.fanout.internal.bridge.EngineAccess;
 import dev.fanout.internal.bridge.ParkedOutlook;
-import dev.fanout.internal.bridge.Units;
+import dev.fanout.internal.text.Units;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;

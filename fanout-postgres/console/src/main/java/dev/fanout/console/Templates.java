@@ -6,7 +6,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.samskivert.mustache.BasicCollector;
 import com.samskivert.mustache.Mustache;
 import com.samskivert.mustache.Template;
-import dev.fanout.internal.bridge.Units;
+import dev.fanout.internal.text.Units;
 import java.io.StringReader;
 import java.time.Duration;
 import java.util.Map;

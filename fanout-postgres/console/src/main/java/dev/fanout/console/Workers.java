@@ -2,8 +2,8 @@
 package dev.fanout.console;
 
 import dev.fanout.StoreUnavailableException;
-import dev.fanout.internal.bridge.FanoutThread;
-import dev.fanout.internal.bridge.Units;
+import dev.fanout.internal.call.FanoutThread;
+import dev.fanout.internal.text.Units;
 import java.time.Duration;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;

@@ -3,7 +3,7 @@ package dev.fanout.console;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.fanout.internal.bridge.Units;
+import dev.fanout.internal.text.Units;
 import java.time.Duration;
 import java.time.Instant;
 import org.junit.jupiter.api.Test;

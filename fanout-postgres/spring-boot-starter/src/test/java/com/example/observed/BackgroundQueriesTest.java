@@ -4,8 +4,8 @@ package com.example.observed;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.fanout.internal.bridge.CallThread;
-import dev.fanout.internal.bridge.FanoutThread;
+import dev.fanout.internal.call.CallThread;
+import dev.fanout.internal.call.FanoutThread;
 import dev.fanout.spring.boot.FanoutEvent;
 import dev.fanout.spring.boot.FanoutHandler;
 import dev.fanout.spring.boot.internal.tracing.BackgroundQueries;

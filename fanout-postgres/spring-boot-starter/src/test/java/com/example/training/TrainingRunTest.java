@@ -3,7 +3,7 @@ package com.example.training;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.fanout.internal.bridge.FanoutThread;
+import dev.fanout.internal.call.FanoutThread;
 import dev.fanout.spring.boot.FanoutConsumer;
 import dev.fanout.spring.boot.FanoutEvent;
 import dev.fanout.spring.boot.FanoutHandler;

@@ -2,7 +2,7 @@
 package dev.fanout.jdbc.internal;
 
 import dev.fanout.FanoutException;
-import dev.fanout.internal.bridge.FanoutThread;
+import dev.fanout.internal.call.FanoutThread;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;

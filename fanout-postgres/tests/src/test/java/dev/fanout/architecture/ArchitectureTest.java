@@ -27,18 +27,21 @@ import dev.fanout.CodecException;
 import dev.fanout.Fanout;
 import dev.fanout.FanoutBuilder;
 import dev.fanout.Store;
-import dev.fanout.internal.bridge.CallThread;
-import dev.fanout.internal.bridge.CauseChain;
+import dev.fanout.internal.audit.AuditedTable;
+import dev.fanout.internal.audit.ContentDiff;
+import dev.fanout.internal.audit.TypedAuditSource;
 import dev.fanout.internal.bridge.Diagnostics;
-import dev.fanout.internal.bridge.FanoutThread;
-import dev.fanout.internal.bridge.JsonText;
-import dev.fanout.internal.bridge.SqlState;
-import dev.fanout.internal.bridge.Units;
+import dev.fanout.internal.call.CallThread;
+import dev.fanout.internal.call.FanoutThread;
+import dev.fanout.internal.error.CauseChain;
+import dev.fanout.internal.error.SqlState;
 import dev.fanout.internal.json.Codecs;
 import dev.fanout.internal.store.DocumentFailure;
 import dev.fanout.internal.store.DocumentOperations;
 import dev.fanout.internal.store.DocumentWatch;
 import dev.fanout.internal.store.Storage;
+import dev.fanout.internal.text.JsonText;
+import dev.fanout.internal.text.Units;
 import dev.fanout.postgres.Doctor;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.postgres.internal.platform.SystemPlatform;
@@ -66,7 +69,14 @@ class ArchitectureTest {
 
     /** The internal packages that other modules may use. */
     private static final String[] SHARED = {
-        "dev.fanout.internal.store", "dev.fanout.internal.problem", "dev.fanout.internal.bridge"
+        "dev.fanout.internal.text",
+        "dev.fanout.internal.error",
+        "dev.fanout.internal.store",
+        "dev.fanout.internal.problem",
+        "dev.fanout.internal.call",
+        "dev.fanout.internal.handler",
+        "dev.fanout.internal.ownership",
+        "dev.fanout.internal.bridge",
     };
 
     private static final String DOCUMENT_CLASS = "dev\\.fanout\\..*[Dd]ocument.*";
@@ -83,6 +93,10 @@ class ArchitectureTest {
     /** Helpers that the API shares with the other modules, such as the one table of SQLStates. */
     private static final DescribedPredicate<JavaClass> HELPERS =
             belongToAnyOf(SqlState.class, Units.class, CauseChain.class, JsonText.class);
+
+    /** The store's audits of SQL tables implement and use these. */
+    private static final DescribedPredicate<JavaClass> TABLE_AUDITS =
+            belongToAnyOf(AuditedTable.class, TypedAuditSource.class, ContentDiff.class);
 
     @ArchTest
     static final ArchRule the_shared_helpers_know_no_other_class = noClasses()
@@ -210,7 +224,7 @@ class ArchitectureTest {
                     .and(not(isFanout()))
                     .and(not(CODEC)))
             .should()
-            .dependOnClassesThat(resideInAPackage("dev.fanout.internal..").and(resideOutsideOfPackages(SHARED)));
+            .dependOnClassesThat(resideInAPackage("dev.fanout.internal..").and(resideOutsideOfPackages(SHARED)).and(not(TABLE_AUDITS)));
 
     @ArchTest
     static final ArchRule the_insides_of_the_store_are_its_own = noClasses()
@@ -253,8 +267,13 @@ class ArchitectureTest {
     @ArchTest
     static final ArchRule engine_packages_use_earlier_packages_only = ordered(
             "dev.fanout.internal",
+            "text",
+            "error",
             "store",
             "problem",
+            "call",
+            "handler",
+            "ownership",
             "bridge",
             "json",
             "runtime",
@@ -275,6 +294,7 @@ class ArchitectureTest {
             "cursor",
             "queue",
             "consumer",
+            "storecheck",
             "rebuild",
             "audit",
             "subscription",

@@ -8,8 +8,8 @@ import dev.fanout.Rebuild.State;
 import dev.fanout.Rebuilds.Option;
 import dev.fanout.StartRefusedException;
 import dev.fanout.internal.bridge.EngineAccess;
-import dev.fanout.internal.bridge.ManagedStore;
 import dev.fanout.internal.bridge.TestResets;
+import dev.fanout.internal.ownership.ManagedStore;
 import java.util.ArrayList;
 import java.util.List;
 

@@ -3,13 +3,13 @@ package dev.fanout.testkit.memory;
 
 import dev.fanout.EntityRef;
 import dev.fanout.Status.Problem;
-import dev.fanout.internal.bridge.DeliveryTransaction;
 import dev.fanout.internal.problem.ProblemKind;
 import dev.fanout.internal.store.Cursors;
 import dev.fanout.internal.store.Cursors.Checkpoint;
 import dev.fanout.internal.store.Cursors.Cursor;
 import dev.fanout.internal.store.Cursors.Forward;
 import dev.fanout.internal.store.Cursors.Gate;
+import dev.fanout.internal.store.DeliveryTransaction;
 import dev.fanout.internal.store.FencedException;
 import dev.fanout.internal.store.GateCommits;
 import dev.fanout.internal.store.Layout;

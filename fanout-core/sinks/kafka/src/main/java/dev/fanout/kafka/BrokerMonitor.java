@@ -2,7 +2,7 @@
 package dev.fanout.kafka;
 
 import dev.fanout.FanoutException;
-import dev.fanout.internal.bridge.FanoutThread;
+import dev.fanout.internal.call.FanoutThread;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;

@@ -4,7 +4,7 @@ package dev.fanout.kafka;
 import dev.fanout.EntityRef;
 import dev.fanout.Status.Problem;
 import dev.fanout.Status.Severity;
-import dev.fanout.internal.bridge.FanoutThread;
+import dev.fanout.internal.call.FanoutThread;
 import dev.fanout.kafka.CleanupPolicies.Policy;
 import java.nio.ByteBuffer;
 import java.time.Duration;

@@ -10,7 +10,7 @@ import dev.fanout.OutageException;
 import dev.fanout.Outcome;
 import dev.fanout.Projection;
 import dev.fanout.Status;
-import dev.fanout.internal.bridge.Acknowledgements;
+import dev.fanout.internal.call.Acknowledgements;
 import java.net.URI;
 import java.time.Duration;
 import java.util.HashMap;

@@ -4,7 +4,7 @@ package dev.fanout.kafka;
 import dev.fanout.Event;
 import dev.fanout.OutageException;
 import dev.fanout.Outcome;
-import dev.fanout.internal.bridge.CauseChain;
+import dev.fanout.internal.error.CauseChain;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;

@@ -10,7 +10,7 @@ import dev.fanout.EntityRef;
 import dev.fanout.Event;
 import dev.fanout.OutageException;
 import dev.fanout.Outcome;
-import dev.fanout.internal.bridge.Acknowledgements;
+import dev.fanout.internal.call.Acknowledgements;
 import dev.fanout.testkit.Events;
 import java.net.InetAddress;
 import java.net.ServerSocket;

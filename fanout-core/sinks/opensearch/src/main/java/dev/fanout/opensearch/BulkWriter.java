@@ -10,7 +10,7 @@ import dev.fanout.Event;
 import dev.fanout.Fanout;
 import dev.fanout.OutageException;
 import dev.fanout.Outcome;
-import dev.fanout.internal.bridge.Acknowledgements;
+import dev.fanout.internal.call.Acknowledgements;
 import dev.fanout.opensearch.ConflictResolver.Decision;
 import dev.fanout.opensearch.DocumentEncoder.InvalidDocumentException;
 import dev.fanout.opensearch.RestApi.Call;

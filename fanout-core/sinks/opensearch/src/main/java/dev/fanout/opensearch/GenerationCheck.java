@@ -2,7 +2,7 @@
 package dev.fanout.opensearch;
 
 import dev.fanout.OutageException;
-import dev.fanout.internal.bridge.ManagedStore.Child;
+import dev.fanout.internal.ownership.ManagedStore.Child;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;

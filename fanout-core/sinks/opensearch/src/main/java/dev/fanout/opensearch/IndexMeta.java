@@ -14,7 +14,7 @@ import java.util.List;
 /** The {@code _meta} of an index's mapping. Its keys and values are stored data. */
 record IndexMeta(JsonObject all) {
 
-    /** The marker of {@link dev.fanout.internal.bridge.StoreOwnership}. A stored index may have only the next three keys. */
+    /** The marker of {@link dev.fanout.internal.ownership.StoreOwnership}. A stored index may have only the next three keys. */
     static final String OWNERS = "fanout_owners";
 
     /** The database that created the index, or {@link IndexOwnership#TEST}. */

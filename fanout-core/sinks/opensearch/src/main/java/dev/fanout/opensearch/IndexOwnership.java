@@ -4,8 +4,8 @@ package dev.fanout.opensearch;
 import static dev.fanout.opensearch.RestApi.JSON;
 
 import dev.fanout.OutageException;
-import dev.fanout.internal.bridge.ManagedStore;
-import dev.fanout.internal.bridge.StoreOwnership;
+import dev.fanout.internal.ownership.ManagedStore;
+import dev.fanout.internal.ownership.StoreOwnership;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;

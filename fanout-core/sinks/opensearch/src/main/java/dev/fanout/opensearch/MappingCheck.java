@@ -8,7 +8,7 @@ import dev.fanout.OutageException;
 import dev.fanout.StartRefusedException;
 import dev.fanout.Status.Problem;
 import dev.fanout.Status.Severity;
-import dev.fanout.internal.bridge.ManagedStore;
+import dev.fanout.internal.ownership.ManagedStore;
 import dev.fanout.opensearch.RestApi.Reply;
 import jakarta.json.JsonArray;
 import jakarta.json.JsonObject;

@@ -12,7 +12,7 @@ import dev.fanout.Event;
 import dev.fanout.Outcome;
 import dev.fanout.Projection;
 import dev.fanout.StartRefusedException;
-import dev.fanout.internal.bridge.ManagedStore;
+import dev.fanout.internal.ownership.ManagedStore;
 import jakarta.json.JsonObject;
 import java.util.ArrayList;
 import java.util.List;

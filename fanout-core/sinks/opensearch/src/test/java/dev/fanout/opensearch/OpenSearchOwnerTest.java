@@ -13,7 +13,7 @@ import dev.fanout.Rebuild;
 import dev.fanout.Rebuilds.Option;
 import dev.fanout.Settings;
 import dev.fanout.Status.Problem;
-import dev.fanout.internal.bridge.ManagedStore;
+import dev.fanout.internal.ownership.ManagedStore;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.testkit.Drained;
 import dev.fanout.testkit.FanoutTest;

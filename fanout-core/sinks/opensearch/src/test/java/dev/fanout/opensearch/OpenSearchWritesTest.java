@@ -12,7 +12,7 @@ import dev.fanout.OutageException;
 import dev.fanout.Outcome;
 import dev.fanout.Projection;
 import dev.fanout.Status;
-import dev.fanout.internal.bridge.Acknowledgements;
+import dev.fanout.internal.call.Acknowledgements;
 import dev.fanout.testkit.Events;
 import jakarta.json.JsonObject;
 import java.util.ArrayList;

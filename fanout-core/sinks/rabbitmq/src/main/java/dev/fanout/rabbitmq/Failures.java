@@ -7,7 +7,7 @@ import com.rabbitmq.client.ShutdownSignalException;
 import dev.fanout.FanoutException;
 import dev.fanout.OutageException;
 import dev.fanout.Outcome;
-import dev.fanout.internal.bridge.CauseChain;
+import dev.fanout.internal.error.CauseChain;
 import java.security.cert.CertificateException;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import org.jspecify.annotations.Nullable;

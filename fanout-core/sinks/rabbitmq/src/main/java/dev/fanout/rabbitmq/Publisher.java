@@ -3,7 +3,7 @@ package dev.fanout.rabbitmq;
 
 import com.rabbitmq.client.Address;
 import dev.fanout.Outcome;
-import dev.fanout.internal.bridge.FanoutThread;
+import dev.fanout.internal.call.FanoutThread;
 import java.util.List;
 import java.util.Queue;
 import java.util.Set;

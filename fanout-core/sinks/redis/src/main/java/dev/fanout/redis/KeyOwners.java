@@ -4,7 +4,7 @@ package dev.fanout.redis;
 import static dev.fanout.redis.Script.bytes;
 
 import dev.fanout.OutageException;
-import dev.fanout.internal.bridge.ManagedStore;
+import dev.fanout.internal.ownership.ManagedStore;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;

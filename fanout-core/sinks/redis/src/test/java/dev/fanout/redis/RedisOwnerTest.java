@@ -16,7 +16,7 @@ import dev.fanout.Settings;
 import dev.fanout.Status;
 import dev.fanout.Status.Problem;
 import dev.fanout.Verified;
-import dev.fanout.internal.bridge.ManagedStore;
+import dev.fanout.internal.ownership.ManagedStore;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.testkit.Drained;
 import dev.fanout.testkit.EmbeddedPostgres;

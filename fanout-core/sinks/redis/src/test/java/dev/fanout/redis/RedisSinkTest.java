@@ -15,7 +15,7 @@ import dev.fanout.Event;
 import dev.fanout.Outcome;
 import dev.fanout.Payload;
 import dev.fanout.Projection;
-import dev.fanout.internal.bridge.Acknowledgements;
+import dev.fanout.internal.call.Acknowledgements;
 import dev.fanout.testkit.Events;
 import dev.fanout.testkit.ProjectionContract;
 import java.io.IOException;

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.postgres.internal.cursor;
 
-import dev.fanout.internal.bridge.CauseChain;
-import dev.fanout.internal.bridge.SharedTransaction;
+import dev.fanout.internal.error.CauseChain;
+import dev.fanout.internal.handler.SharedTransaction;
 import dev.fanout.internal.store.Platform;
 import dev.fanout.jdbc.internal.NamedStatement;
 import dev.fanout.postgres.internal.jdbc.BackendCancel;

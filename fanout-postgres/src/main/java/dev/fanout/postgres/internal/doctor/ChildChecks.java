@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.postgres.internal.doctor;
 
-import dev.fanout.internal.bridge.Units;
 import dev.fanout.internal.problem.ProblemKind;
 import dev.fanout.internal.store.NodeLiveness;
 import dev.fanout.internal.store.NodeLiveness.Observed;
 import dev.fanout.internal.store.NodeLiveness.State;
+import dev.fanout.internal.text.Units;
 import dev.fanout.postgres.Doctor.Severity;
 import java.sql.SQLException;
 import java.time.Duration;

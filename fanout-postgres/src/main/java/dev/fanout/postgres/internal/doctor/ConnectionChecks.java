@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.postgres.internal.doctor;
 
-import dev.fanout.internal.bridge.Units;
+import dev.fanout.internal.text.Units;
 import dev.fanout.postgres.Doctor.Severity;
 import dev.fanout.postgres.internal.jdbc.PoolerDetector;
 import dev.fanout.postgres.internal.jdbc.SqlFailures;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.postgres.internal.jdbc;
 
-import dev.fanout.internal.bridge.FanoutThread;
+import dev.fanout.internal.call.FanoutThread;
 import java.sql.Connection;
 import java.sql.SQLException;
 import org.jspecify.annotations.Nullable;

@@ -3,7 +3,7 @@ package dev.fanout.postgres.internal.jdbc;
 
 import dev.fanout.AppendRefusedException;
 import dev.fanout.StartRefusedException;
-import dev.fanout.internal.bridge.FanoutThread;
+import dev.fanout.internal.call.FanoutThread;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;

@@ -3,7 +3,7 @@ package dev.fanout.postgres.internal.jdbc;
 
 import dev.fanout.AppendRefusedException;
 import dev.fanout.EntityRef;
-import dev.fanout.internal.bridge.FanoutThread;
+import dev.fanout.internal.call.FanoutThread;
 import dev.fanout.jdbc.internal.MultiResults;
 import dev.fanout.jdbc.internal.NoCloseConnectionProxy;
 import dev.fanout.jdbc.internal.Parameters;

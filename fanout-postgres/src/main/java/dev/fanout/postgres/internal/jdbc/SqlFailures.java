@@ -3,8 +3,8 @@ package dev.fanout.postgres.internal.jdbc;
 
 import dev.fanout.FanoutException;
 import dev.fanout.StoreUnavailableException;
-import dev.fanout.internal.bridge.CauseChain;
-import dev.fanout.internal.bridge.SqlState;
+import dev.fanout.internal.error.CauseChain;
+import dev.fanout.internal.error.SqlState;
 import dev.fanout.internal.store.UnreadableException;
 import dev.fanout.postgres.SqlFailedException;
 import java.sql.SQLException;

@@ -2,7 +2,7 @@
 package dev.fanout.postgres.internal.notify;
 
 import dev.fanout.WakeMode;
-import dev.fanout.internal.bridge.FanoutThread;
+import dev.fanout.internal.call.FanoutThread;
 import dev.fanout.internal.store.Limits;
 import dev.fanout.internal.store.Notifications.Listener;
 import dev.fanout.internal.store.PendingChanges;

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.postgres.internal.platform;
 
-import dev.fanout.internal.bridge.CallThread;
-import dev.fanout.internal.bridge.FanoutThread;
+import dev.fanout.internal.call.CallThread;
+import dev.fanout.internal.call.FanoutThread;
 import java.lang.ref.WeakReference;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;

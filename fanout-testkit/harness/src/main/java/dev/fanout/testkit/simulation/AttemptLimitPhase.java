@@ -18,7 +18,7 @@ import dev.fanout.Status;
 import dev.fanout.StoreUnavailableException;
 import dev.fanout.TransactionalProjection;
 import dev.fanout.internal.bridge.DeliveryTrace;
-import dev.fanout.internal.bridge.HandlerEntry;
+import dev.fanout.internal.call.HandlerEntry;
 import dev.fanout.internal.store.Cursors.Blocked;
 import dev.fanout.internal.store.Storage;
 import dev.fanout.testkit.memory.MemoryDatabase;

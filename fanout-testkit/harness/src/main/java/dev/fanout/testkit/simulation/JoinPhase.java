@@ -11,7 +11,7 @@ import dev.fanout.Filter;
 import dev.fanout.Outcome;
 import dev.fanout.Settings;
 import dev.fanout.TransactionalProjection;
-import dev.fanout.internal.bridge.CallGrouping;
+import dev.fanout.internal.handler.CallGrouping;
 import dev.fanout.internal.problem.ProblemKind;
 import dev.fanout.testkit.memory.MemoryDatabase;
 import dev.fanout.testkit.memory.MemoryStore;

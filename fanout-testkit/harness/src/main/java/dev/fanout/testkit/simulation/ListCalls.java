@@ -3,7 +3,7 @@ package dev.fanout.testkit.simulation;
 
 import dev.fanout.Event;
 import dev.fanout.Outcome;
-import dev.fanout.internal.bridge.CallGrouping;
+import dev.fanout.internal.handler.CallGrouping;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Random;

@@ -5,7 +5,7 @@ import dev.fanout.ChildSpec;
 import dev.fanout.ChildSpec.Kind;
 import dev.fanout.Event;
 import dev.fanout.Outcome;
-import dev.fanout.internal.bridge.CallGrouping;
+import dev.fanout.internal.handler.CallGrouping;
 import dev.fanout.internal.store.Storage;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import java.util.List;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.testkit.virtual;
 
-import dev.fanout.internal.bridge.HandlerCall;
+import dev.fanout.internal.call.HandlerCall;
 import dev.fanout.internal.store.Platform;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -9,7 +9,7 @@ import dev.fanout.CodecException;
 import dev.fanout.EntityRef;
 import dev.fanout.Event;
 import dev.fanout.Payload;
-import dev.fanout.internal.bridge.TimerTenant;
+import dev.fanout.internal.call.TimerTenant;
 import dev.fanout.internal.store.Timers;
 import dev.fanout.spring.boot.EventAppender;
 import java.time.Instant;

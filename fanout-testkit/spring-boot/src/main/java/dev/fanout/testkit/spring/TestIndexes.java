@@ -5,7 +5,7 @@ import dev.fanout.Fanout;
 import dev.fanout.FanoutException;
 import dev.fanout.StartRefusedException;
 import dev.fanout.internal.bridge.EngineAccess;
-import dev.fanout.internal.bridge.ManagedStore;
+import dev.fanout.internal.ownership.ManagedStore;
 import dev.fanout.testkit.internal.SearchIndexes;
 import java.util.ArrayList;
 import java.util.HashMap;

@@ -21,7 +21,7 @@ import dev.fanout.documents.internal.runtime.RefreshQueue;
 import dev.fanout.documents.internal.runtime.TriggerWidening;
 import dev.fanout.documents.internal.sql.Sql;
 import dev.fanout.internal.bridge.EngineAccess;
-import dev.fanout.internal.bridge.HandlerCall;
+import dev.fanout.internal.call.HandlerCall;
 import java.sql.Connection;
 import java.time.Duration;
 import java.util.ArrayList;

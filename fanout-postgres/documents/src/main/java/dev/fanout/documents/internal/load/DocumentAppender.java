@@ -5,7 +5,7 @@ import dev.fanout.Append;
 import dev.fanout.Codec;
 import dev.fanout.EntityRef;
 import dev.fanout.documents.internal.runtime.OpenDefinition;
-import dev.fanout.internal.bridge.HandlerCall;
+import dev.fanout.internal.call.HandlerCall;
 import java.sql.Connection;
 import java.util.ArrayList;
 import java.util.Collections;

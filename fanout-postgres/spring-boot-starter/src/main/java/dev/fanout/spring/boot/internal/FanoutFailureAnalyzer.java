@@ -2,7 +2,7 @@
 package dev.fanout.spring.boot.internal;
 
 import dev.fanout.StartRefusedException;
-import dev.fanout.internal.bridge.CauseChain;
+import dev.fanout.internal.error.CauseChain;
 import dev.fanout.spring.boot.EventAppender;
 import java.sql.SQLException;
 import java.util.stream.Stream;

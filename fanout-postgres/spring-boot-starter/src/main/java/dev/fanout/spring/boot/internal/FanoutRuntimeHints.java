@@ -2,7 +2,7 @@
 package dev.fanout.spring.boot.internal;
 
 import dev.fanout.FanoutListener;
-import dev.fanout.internal.bridge.SharedTransaction;
+import dev.fanout.internal.handler.SharedTransaction;
 import java.io.Flushable;
 import java.sql.CallableStatement;
 import java.sql.Connection;

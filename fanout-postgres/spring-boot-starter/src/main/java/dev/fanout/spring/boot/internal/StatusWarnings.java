@@ -5,7 +5,7 @@ import dev.fanout.Fanout;
 import dev.fanout.FanoutException;
 import dev.fanout.Status.Problem;
 import dev.fanout.Status.Severity;
-import dev.fanout.internal.bridge.FanoutThread;
+import dev.fanout.internal.call.FanoutThread;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.Set;

@@ -9,7 +9,7 @@ import dev.fanout.Event;
 import dev.fanout.FanoutListener;
 import dev.fanout.Outcome;
 import dev.fanout.Projection;
-import dev.fanout.internal.bridge.HandlerEntry;
+import dev.fanout.internal.call.HandlerEntry;
 import dev.fanout.spring.boot.FanoutEvent;
 import dev.fanout.spring.boot.FanoutHandler;
 import dev.fanout.spring.boot.FanoutProjection;

@@ -3,7 +3,7 @@ package dev.fanout.spring.boot.internal;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.fanout.internal.bridge.SharedTransaction;
+import dev.fanout.internal.handler.SharedTransaction;
 import java.io.Flushable;
 import java.sql.Connection;
 import java.sql.PreparedStatement;

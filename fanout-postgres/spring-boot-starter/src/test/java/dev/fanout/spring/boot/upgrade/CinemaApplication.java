@@ -5,7 +5,7 @@ import dev.fanout.Event;
 import dev.fanout.OutageException;
 import dev.fanout.Outcome;
 import dev.fanout.Projection;
-import dev.fanout.internal.bridge.ManagedStore;
+import dev.fanout.internal.ownership.ManagedStore;
 import dev.fanout.spring.boot.FanoutConsumer;
 import dev.fanout.spring.boot.FanoutCustomizer;
 import dev.fanout.spring.boot.FanoutEvent;

@@ -9,7 +9,7 @@ import dev.fanout.Fanout;
 import dev.fanout.FanoutListener;
 import dev.fanout.Outcome;
 import dev.fanout.TransactionalProjection;
-import dev.fanout.internal.bridge.CallGrouping;
+import dev.fanout.internal.handler.CallGrouping;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.postgres.tests.kit.Engines;
 import java.sql.Connection;

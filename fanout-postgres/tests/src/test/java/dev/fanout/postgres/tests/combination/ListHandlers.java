@@ -7,7 +7,7 @@ import dev.fanout.Event;
 import dev.fanout.Outcome;
 import dev.fanout.Projection;
 import dev.fanout.TransactionalProjection;
-import dev.fanout.internal.bridge.CallGrouping;
+import dev.fanout.internal.handler.CallGrouping;
 import java.sql.Connection;
 import java.util.List;
 import java.util.Queue;

@@ -4,7 +4,7 @@ package dev.fanout.postgres.tests.kit;
 import dev.fanout.Event;
 import dev.fanout.Outcome;
 import dev.fanout.Projection;
-import dev.fanout.internal.bridge.ManagedStore;
+import dev.fanout.internal.ownership.ManagedStore;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
 

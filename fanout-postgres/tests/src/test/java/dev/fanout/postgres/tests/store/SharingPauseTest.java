@@ -4,7 +4,7 @@ package dev.fanout.postgres.tests.store;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.fanout.internal.bridge.SharedTransaction;
+import dev.fanout.internal.handler.SharedTransaction;
 import dev.fanout.internal.store.Platform;
 import dev.fanout.postgres.internal.cursor.PostgresCursors;
 import dev.fanout.postgres.internal.platform.SystemPlatform;

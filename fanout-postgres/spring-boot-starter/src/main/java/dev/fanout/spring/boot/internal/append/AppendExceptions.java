@@ -6,7 +6,7 @@ import dev.fanout.CodecException;
 import dev.fanout.FanoutException;
 import dev.fanout.StoreUnavailableException;
 import dev.fanout.VersionConflictException;
-import dev.fanout.internal.bridge.SqlState;
+import dev.fanout.internal.error.SqlState;
 import java.sql.SQLException;
 import java.util.Objects;
 import org.springframework.dao.CannotAcquireLockException;

@@ -3,7 +3,7 @@ package dev.fanout.spring.boot.internal.handlers;
 
 import dev.fanout.Event;
 import dev.fanout.Outcome;
-import dev.fanout.internal.bridge.CallGrouping;
+import dev.fanout.internal.handler.CallGrouping;
 import java.io.Flushable;
 import java.sql.Connection;
 import java.util.Collections;

@@ -5,7 +5,7 @@ import dev.fanout.Event;
 import dev.fanout.Outcome;
 import dev.fanout.Projection;
 import dev.fanout.TransactionalProjection;
-import dev.fanout.internal.bridge.BatchMethod;
+import dev.fanout.internal.handler.BatchMethod;
 import dev.fanout.spring.boot.internal.handlers.InvocableMethod.Role;
 import java.lang.reflect.Method;
 import java.sql.Connection;

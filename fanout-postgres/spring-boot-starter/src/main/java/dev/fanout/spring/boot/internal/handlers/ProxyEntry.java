@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.spring.boot.internal.handlers;
 
-import dev.fanout.internal.bridge.HandlerEntry;
+import dev.fanout.internal.call.HandlerEntry;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.aopalliance.intercept.MethodInterceptor;

@@ -11,7 +11,7 @@ import dev.fanout.Queue;
 import dev.fanout.StoreUnavailableException;
 import dev.fanout.UnknownChildException;
 import dev.fanout.internal.bridge.EngineAccess;
-import dev.fanout.internal.bridge.FanoutThread;
+import dev.fanout.internal.call.FanoutThread;
 import dev.fanout.internal.runtime.SanitizingLogger;
 import dev.fanout.spring.boot.internal.FanoutLifecycle;
 import dev.fanout.spring.boot.internal.FanoutProperties;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.spring.boot.internal.handlers;
 
-import dev.fanout.internal.bridge.FanoutThread;
+import dev.fanout.internal.call.FanoutThread;
 import java.lang.reflect.Method;
 import java.util.Objects;
 import java.util.Set;

@@ -2,8 +2,8 @@
 package dev.fanout.spring.boot.internal.sinks;
 
 import dev.fanout.FanoutException;
-import dev.fanout.internal.bridge.FanoutThread;
-import dev.fanout.internal.bridge.ManagedStore;
+import dev.fanout.internal.call.FanoutThread;
+import dev.fanout.internal.ownership.ManagedStore;
 import dev.fanout.internal.store.Storage;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.spring.boot.internal.DataSourceSelection;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.spring.boot.internal.transaction;
 
-import dev.fanout.internal.bridge.SqlErrorRedactor;
+import dev.fanout.internal.error.SqlErrorRedactor;
 import dev.fanout.internal.runtime.Throwables;
 import java.sql.SQLException;
 import org.jspecify.annotations.Nullable;

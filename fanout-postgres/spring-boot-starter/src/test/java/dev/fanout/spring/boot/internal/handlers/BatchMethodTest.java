@@ -7,7 +7,7 @@ import dev.fanout.Event;
 import dev.fanout.Outcome;
 import dev.fanout.Projection;
 import dev.fanout.TransactionalProjection;
-import dev.fanout.internal.bridge.BatchMethod;
+import dev.fanout.internal.handler.BatchMethod;
 import java.lang.invoke.MethodHandles;
 import java.lang.reflect.Proxy;
 import java.sql.Connection;

@@ -1,0 +1,278 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal.ownership;
+
+import static dev.fanout.internal.ownership.StoreOwners.haveSameName;
+
+import dev.fanout.OutageException;
+import dev.fanout.Status.Problem;
+import dev.fanout.internal.ownership.ManagedStore.Marker;
+import dev.fanout.internal.ownership.ManagedStore.Use;
+import dev.fanout.internal.ownership.StoreOwners.Role;
+import dev.fanout.internal.problem.ProblemKind;
+import dev.fanout.internal.problem.RemedyText;
+import dev.fanout.internal.store.Promotions;
+import dev.fanout.internal.store.Promotions.StoreClaim;
+import dev.fanout.internal.store.Storage;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.WeakHashMap;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides whether a database may write to an external store, and records it in the store's marker. Thread-safe.
+ *
+ * <p>The first database that finds the store unused owns it. {@link #admit} lists the other ways to become a writer. The engine
+ * asks before a child's first write and then periodically, so a write needs no request of its own. A sink that no engine runs, as
+ * in a Kafka consumer, is not restricted.
+ */
+public final class StoreOwnership {
+
+    private static final int ATTEMPTS = 5;
+    private static final String REFUSED = "the child writes nothing, because ";
+
+    private final ManagedStore store;
+    private final String description;
+    private final Role declared;
+
+    /** By a part of the engine's storage, because one sink can serve several databases, and then by child. */
+    private final Map<Object, Map<String, LastCheck>> checks = Collections.synchronizedMap(new WeakHashMap<>());
+
+    /** Why writes must fail, by the worker that delivers without a verdict. */
+    private final Map<Object, Throwable> blocks = new ConcurrentHashMap<>();
+
+    /**
+     * The result of a check.
+     *
+     * @param others the other databases that the store records as its writers
+     * @param problem present if the database may not write, or shares the store without declaring it
+     */
+    public record Verdict(boolean mayWrite, List<String> others, Optional<Problem> problem) {
+
+        /** Returns the cause and the remedies if the database may not write. */
+        public Optional<String> refusal() {
+            return problem.filter(any -> !mayWrite).map(found -> found.cause() + ". " + found.remedy());
+        }
+    }
+
+    /** Lets the partitions of a child share a check. Guarded by itself. */
+    private static final class LastCheck {
+        long endedAt;
+
+        @Nullable
+        Verdict verdict;
+
+        @Nullable
+        OutageException failure;
+    }
+
+    StoreOwnership(ManagedStore store, String description, boolean isShared) {
+        this.store = store;
+        this.description = description;
+        this.declared = isShared ? Role.SHARED : Role.SOLE;
+    }
+
+    /**
+     * Returns whether a child may write, and claims the store if it can.
+     *
+     * @param maxAge how old an earlier result may be
+     * @throws OutageException if the external store does not answer
+     */
+    public Verdict check(Storage<?> storage, String child, Duration maxAge) throws InterruptedException {
+        long oldest = storage.platform().nanoTime() - maxAge.toNanos();
+        LastCheck last = checks.computeIfAbsent(storage.history(), any -> new ConcurrentHashMap<>())
+                .computeIfAbsent(child, any -> new LastCheck());
+        synchronized (last) {
+            Verdict verdict = last.verdict;
+            if (last.endedAt - oldest > 0 && last.failure != null) {
+                throw last.failure;
+            }
+            if (last.endedAt - oldest > 0 && verdict != null) {
+                return verdict;
+            }
+            try {
+                verdict = storage.promotions().isEmpty()
+                        ? decideInMemory(child)
+                        : decide(storage.promotions().get(), child, verdict);
+            } catch (OutageException outage) {
+                last.failure = outage;
+                last.endedAt = storage.platform().nanoTime();
+                throw outage;
+            }
+            last.verdict = verdict;
+            last.failure = null;
+            last.endedAt = storage.platform().nanoTime();
+            return verdict;
+        }
+    }
+
+    /** A database in memory has no name, so it claims nothing. */
+    private Verdict decideInMemory(String child) throws InterruptedException {
+        Marker marker = store.readMarker("");
+        List<String> others = StoreOwners.parse(marker.owners()).named(Role.SOLE, Role.SHARED);
+        return others.isEmpty() && marker.use() != Use.OTHER
+                ? new Verdict(true, others, Optional.empty())
+                : refused(child, others, marker);
+    }
+
+    private Verdict decide(Promotions database, String child, @Nullable Verdict last) throws InterruptedException {
+        // MUST precede the marker: another node ends its permission only after it has written the marker.
+        StoreClaim claim = database.storeClaim(child);
+        for (int attempt = 0; attempt < ATTEMPTS; attempt++) {
+            Marker marker = store.readMarker(claim.database());
+            StoreOwners found = StoreOwners.parse(marker.owners());
+            StoreOwners next = admit(found, marker, claim, last);
+            if (next == null) {
+                return refused(child, found.writers(), marker);
+            }
+            boolean replacesAll = claim.mayTakeOver() && declared == Role.SOLE;
+            if ((next.equals(found) && !replacesAll) || store.writeMarker(marker, next.text(), replacesAll)) {
+                if (claim.mayTakeOver() || !claim.writer().equals(claim.database())) {
+                    database.recordWriter(child, claim);
+                }
+                return admitted(child, next, claim.database());
+            }
+        }
+        throw new OutageException("cannot record the owner of " + description + ", because it keeps changing", null);
+    }
+
+    /** Returns the owners with which this database may write, or null if it may not. */
+    private @Nullable StoreOwners admit(StoreOwners found, Marker marker, StoreClaim claim, @Nullable Verdict last)
+            throws InterruptedException {
+        String self = claim.database();
+        List<String> own = List.of(self);
+        List<String> writers = found.writers();
+        Predicate<String> isNamesake = other -> haveSameName(self, other);
+        if (claim.mayTakeOver()) {
+            List<String> replaced = declared == Role.SHARED ? found.named(Role.SOLE, Role.TEST) : writers;
+            return found.with(replaced, Role.FORMER).with(own, declared);
+        }
+        if (writers.contains(self)) {
+            return store.isTest() ? found : found.with(own, declared);
+        }
+        if (store.isTest() && found.named(Role.SOLE, Role.SHARED).isEmpty()) {
+            // One entry stands for all tests, each of which may have a new database.
+            if (!writers.isEmpty() || marker.use() == Use.NONE) {
+                return writers.isEmpty() ? found.with(own, Role.TEST) : found;
+            }
+        }
+        boolean hasWritten = last != null && last.mayWrite();
+        boolean isReloaded = !claim.writer().equals(self) && isNamesake.test(claim.writer());
+        if ((hasWritten || isReloaded) && writers.stream().anyMatch(isNamesake)) {
+            // A dump was restored under the same name, or a test's cleaner has recreated the schema.
+            return found.with(writers.stream().filter(isNamesake).toList(), Role.FORMER)
+                    .with(own, declared);
+        }
+        // After a flush, the owner must be the one to claim the store again, and not a database that waits for it.
+        boolean awaitsOwner = last != null
+                && !last.mayWrite()
+                && (last.others().isEmpty() || !last.others().stream().allMatch(isNamesake));
+        boolean isFree = writers.isEmpty() && (hasWritten || (marker.use() == Use.NONE && !awaitsOwner));
+        boolean isShard = declared == Role.SHARED && !found.named(Role.SHARED).isEmpty();
+        boolean wasReplaced = found.named(Role.FORMER).stream().anyMatch(isNamesake.or(self::equals));
+        return isFree || isShard || (!wasReplaced && hasDelivered(marker, claim, isReloaded))
+                ? found.with(own, declared)
+                : null;
+    }
+
+    /** Returns whether this database wrote to this very store under a release that recorded no owner. */
+    private boolean hasDelivered(Marker marker, StoreClaim claim, boolean isReloaded) throws InterruptedException {
+        if (marker.use() == Use.OWN) {
+            return true;
+        }
+        if (marker.use() == Use.NONE || !(isReloaded || claim.writer().equals(claim.database()))) {
+            return false;
+        }
+        return claim.storeId().isEmpty()
+                ? claim.hasApplied()
+                        && marker.use() == Use.UNKNOWN
+                        && marker.owners().isEmpty()
+                : store.hasId(claim.storeId());
+    }
+
+    private Verdict admitted(String child, StoreOwners owners, String self) {
+        List<String> others = owners.named(Role.SOLE, Role.SHARED).stream()
+                .filter(other -> !other.equals(self))
+                .toList();
+        if (others.isEmpty() || declared == Role.SHARED) {
+            return new Verdict(true, others, Optional.empty());
+        }
+        Problem problem = ProblemKind.FOREIGN_STORE.problem(
+                child,
+                "several databases write to " + description + " and can overwrite each other's data: this one, and "
+                        + String.join("; ", others),
+                "Give each environment its own store, and then run `fanout upgraded` on the database that keeps this one. "
+                        + sharing());
+        return new Verdict(true, others, Optional.of(problem));
+    }
+
+    private Verdict refused(String child, List<String> others, Marker marker) {
+        boolean isEmptied = others.isEmpty() && marker.use() == Use.NONE;
+        String why = !others.isEmpty()
+                ? "another database owns " + description + " (" + String.join("; ", others) + ")"
+                : isEmptied
+                        ? "another database used " + description + " until it was emptied"
+                        : "another database or a test has used " + description;
+        Problem problem = ProblemKind.FOREIGN_STORE.problem(
+                child,
+                REFUSED + why,
+                (isEmptied ? "If that database no longer uses the store, restart this process. " : "")
+                        + "Give this environment its own store: " + store.howToSeparate() + "."
+                        + " The following commands let this database overwrite the other database's data."
+                        + " Only if it has replaced the other, run `fanout upgraded` after a move, or `fanout restored`"
+                        + " after a restore. To replace the store's content too, run `fanout rebuild --force "
+                        + RemedyText.argument(child) + "` (the option FORCE). " + sharing());
+        return new Verdict(false, others, Optional.of(problem));
+    }
+
+    private String sharing() {
+        return "Shards and databases per tenant must each declare " + store.howToShare() + ".";
+    }
+
+    /** Returns whether a problem says that its child writes nothing. Several databases that all write have the same kind. */
+    public static boolean isRefusal(Problem problem) {
+        return ProblemKind.FOREIGN_STORE.is(problem) && problem.cause().startsWith(REFUSED);
+    }
+
+    /** Returns whether a marker's text names writers, and this database is not among them. */
+    public static boolean excludes(String owners, String database) {
+        return !owners.isEmpty() && !StoreOwners.parse(owners).writers().contains(database);
+    }
+
+    /** Lets a database that was refused claim the store, which a test's cleaner may have emptied. */
+    public void forgetRefusals() {
+        synchronized (checks) {
+            checks.values().forEach(children -> children.values().removeIf(StoreOwnership::isRefusal));
+        }
+    }
+
+    private static boolean isRefusal(LastCheck last) {
+        synchronized (last) {
+            return last.verdict != null && !last.verdict.mayWrite();
+        }
+    }
+
+    /** Makes {@link #guard} throw until {@link #unblock}, because a worker's first check has failed. */
+    public void block(Object worker, Throwable failure) {
+        blocks.put(worker, failure);
+    }
+
+    public void unblock(Object worker) {
+        blocks.remove(worker);
+    }
+
+    /** MUST precede each write of the sink. Sends no request. */
+    public void guard() {
+        blocks.values().stream().findAny().ifPresent(failure -> {
+            throw new OutageException(
+                    failure instanceof OutageException
+                            ? String.valueOf(failure.getMessage())
+                            : "cannot check which database owns " + description,
+                    failure);
+        });
+    }
+}
