@@ -390,27 +390,29 @@ public final class DefaultQueue implements Queue, DeadItemOperations {
 
     @Override
     public boolean pause(String tenant, String instance) {
-        return control(tenant, instance, line -> controls().pause(line.no(), true))
+        return control(tenant, instance, instanceQueue -> controls().pause(instanceQueue.no(), true))
                 .orElse(false);
     }
 
     @Override
     public boolean resume(String tenant, String instance) {
-        return control(tenant, instance, line -> controls().pause(line.no(), false))
+        return control(tenant, instance, instanceQueue -> controls().pause(instanceQueue.no(), false))
                 .orElse(false);
     }
 
     @Override
     public long retryNow(String tenant, String instance) {
-        return control(tenant, instance, line -> controls().retryNow(line.no())).orElse(0L);
+        return control(tenant, instance, instanceQueue -> controls().retryNow(instanceQueue.no()))
+                .orElse(0L);
     }
 
     private <R> Optional<R> control(String tenant, String instance, Function<InstanceQueue, R> change) {
         InstanceSpec named = named(tenant, instance);
-        Optional<InstanceQueue> line = engine.requireOpen().claims().line(name, named.tenant(), named.id());
-        checkKnown(line.stream().toList());
-        Optional<R> result = line.map(change);
-        line.ifPresent(itemClaimer()::changed);
+        Optional<InstanceQueue> instanceQueue =
+                engine.requireOpen().claims().instanceQueue(name, named.tenant(), named.id());
+        checkKnown(instanceQueue.stream().toList());
+        Optional<R> result = instanceQueue.map(change);
+        instanceQueue.ifPresent(itemClaimer()::changed);
         return result;
     }
 

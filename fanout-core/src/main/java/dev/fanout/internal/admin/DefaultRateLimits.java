@@ -48,7 +48,7 @@ public final class DefaultRateLimits implements RateLimits {
         if (!target.instance().isEmpty()
                 && engine.store()
                         .claims()
-                        .line(target.child(), target.tenant(), target.instance())
+                        .instanceQueue(target.child(), target.tenant(), target.instance())
                         .isEmpty()) {
             throw new IllegalArgumentException(target + " is not registered; check the tenant and the id");
         }

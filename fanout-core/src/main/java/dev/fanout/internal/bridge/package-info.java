@@ -4,4 +4,3 @@
 package dev.fanout.internal.bridge;
 
 import org.jspecify.annotations.NullMarked;
-

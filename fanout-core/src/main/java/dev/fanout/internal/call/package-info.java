@@ -4,4 +4,3 @@
 package dev.fanout.internal.call;
 
 import org.jspecify.annotations.NullMarked;
-

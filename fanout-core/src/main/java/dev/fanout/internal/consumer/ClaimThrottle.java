@@ -34,11 +34,11 @@ final class ClaimThrottle {
     /** Claims items of some instances in the store. */
     @FunctionalInterface
     interface StoreClaim {
-        List<Claim> claim(List<InstanceQueue> lines, int most, Duration lease);
+        List<Claim> claim(List<InstanceQueue> instanceQueues, int most, Duration lease);
     }
 
     /** Includes the bucket, because a changed rate replaces it and needs another timer. */
-    private record Wake(InstanceQueue line, TokenBucket bucket) {}
+    private record Wake(InstanceQueue instanceQueue, TokenBucket bucket) {}
 
     /** Creates the throttle of a queue. {@code onPermits} receives a skipped instance when it has permits again. */
     ClaimThrottle(
@@ -62,18 +62,19 @@ final class ClaimThrottle {
     }
 
     /** Claims up to {@code most} items from the instances in turn, and skips those that have no permits. */
-    List<Claim> claim(List<InstanceQueue> lines, int most, Duration lease, StoreClaim store) {
+    List<Claim> claim(List<InstanceQueue> instanceQueues, int most, Duration lease, StoreClaim store) {
         if (!isLimited()) {
-            return store.claim(lines, most, lease);
+            return store.claim(instanceQueues, most, lease);
         }
         Map<InstanceQueue, TokenBucket> buckets = new HashMap<>();
-        for (InstanceQueue line : lines) {
-            TokenBucket bucket = limiter.instanceBucket(queue, line.tenant(), line.id(), claimsCopies);
+        for (InstanceQueue instanceQueue : instanceQueues) {
+            TokenBucket bucket =
+                    limiter.instanceBucket(queue, instanceQueue.tenant(), instanceQueue.id(), claimsCopies);
             if (bucket != null) {
-                buckets.put(line, bucket);
+                buckets.put(instanceQueue, bucket);
             }
         }
-        List<InstanceQueue> candidates = withoutEmpty(lines, buckets);
+        List<InstanceQueue> candidates = withoutEmpty(instanceQueues, buckets);
         List<Claim> claimed = new ArrayList<>();
         try {
             for (int from = 0, to; from < candidates.size() && claimed.size() < most; from = to) {
@@ -98,30 +99,31 @@ final class ClaimThrottle {
     }
 
     /** Drops the empty instances that would make a reservation. They would show as throttled, and waste the permits. */
-    private List<InstanceQueue> withoutEmpty(List<InstanceQueue> lines, Map<InstanceQueue, TokenBucket> buckets) {
-        List<InstanceQueue> reserving = lines.stream()
-                .filter(line -> {
-                    TokenBucket bucket = buckets.get(line);
+    private List<InstanceQueue> withoutEmpty(
+            List<InstanceQueue> instanceQueues, Map<InstanceQueue, TokenBucket> buckets) {
+        List<InstanceQueue> reserving = instanceQueues.stream()
+                .filter(instanceQueue -> {
+                    TokenBucket bucket = buckets.get(instanceQueue);
                     return bucket != null && bucket.needsReservation();
                 })
                 .toList();
         Set<InstanceQueue> checked = Set.copyOf(reserving);
         Set<InstanceQueue> withItems = Set.copyOf(depths.withItems(reserving));
-        return lines.stream()
-                .filter(line -> !checked.contains(line) || withItems.contains(line))
+        return instanceQueues.stream()
+                .filter(instanceQueue -> !checked.contains(instanceQueue) || withItems.contains(instanceQueue))
                 .toList();
     }
 
     private List<Claim> claimLimited(
-            InstanceQueue line, TokenBucket bucket, int wanted, Duration lease, StoreClaim store) {
+            InstanceQueue instanceQueue, TokenBucket bucket, int wanted, Duration lease, StoreClaim store) {
         int permits = bucket.take(wanted);
         if (permits == 0) {
-            wakeLater(new Wake(line, bucket), bucket.waitTime());
+            wakeLater(new Wake(instanceQueue, bucket), bucket.waitTime());
             return List.of();
         }
         List<Claim> claimed = List.of();
         try {
-            claimed = store.claim(List.of(line), permits, lease);
+            claimed = store.claim(List.of(instanceQueue), permits, lease);
             return claimed;
         } finally {
             bucket.settle(permits, claimed.size());
@@ -135,7 +137,7 @@ final class ClaimThrottle {
         try {
             platform.schedule(wait, () -> {
                 wakes.remove(wake);
-                onPermits.accept(wake.line());
+                onPermits.accept(wake.instanceQueue());
             });
         } catch (RejectedExecutionException shutDown) {
             // The engine is closed, so no consumer waits.

@@ -14,18 +14,18 @@ import java.util.List;
  * A claimed item, with the identifiers that the store needs to settle it.
  *
  * @param queue the name of the queue that it was claimed from
- * @param line the instance queue
+ * @param instanceQueue the instance queue that holds it
  */
-record ClaimedItem(String queue, InstanceQueue line, Claim claim, Event event) implements Item {
+record ClaimedItem(String queue, InstanceQueue instanceQueue, Claim claim, Event event) implements Item {
 
     @Override
     public String tenant() {
-        return line.tenant();
+        return instanceQueue.tenant();
     }
 
     @Override
     public String instance() {
-        return line.id();
+        return instanceQueue.id();
     }
 
     @Override
@@ -36,11 +36,11 @@ record ClaimedItem(String queue, InstanceQueue line, Claim claim, Event event) i
     /** Returns items as their instances receive them: with a deletion in place of a withdrawn document. */
     static List<Item> received(List<ClaimedItem> items, WithdrawnEvents documents) {
         return List.copyOf(documents.replace(
-                items, ClaimedItem::event, item -> Reader.instance(item.line.no()), ClaimedItem::with));
+                items, ClaimedItem::event, item -> Reader.instance(item.instanceQueue.no()), ClaimedItem::with));
     }
 
     ClaimedItem with(Event other) {
-        return new ClaimedItem(queue, line, claim, other);
+        return new ClaimedItem(queue, instanceQueue, claim, other);
     }
 
     /** Returns an item that the application has handed back, or refuses one that is not from this queue. */

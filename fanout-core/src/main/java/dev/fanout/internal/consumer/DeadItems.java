@@ -44,8 +44,9 @@ public final class DeadItems {
 
     /** Lists the dead items of an instance. */
     public List<Dead> list(String tenant, String instance, int limit) {
-        return load(claims.line(queue, tenant, instance).stream()
-                .flatMap(line -> claims.dead(List.of(line.no()), limit).stream().map(dead -> new DeadItem(line, dead)))
+        return load(claims.instanceQueue(queue, tenant, instance).stream()
+                .flatMap(instanceQueue -> claims.dead(List.of(instanceQueue.no()), limit).stream()
+                        .map(dead -> new DeadItem(instanceQueue, dead)))
                 .toList());
     }
 
@@ -59,23 +60,27 @@ public final class DeadItems {
             Claims.Dead one = item.dead();
             Event event = events.get(QueueItemEventCache.EventKey.of(one.claim()));
             if (event != null) {
-                all.add(new Dead(new ClaimedItem(queue, item.line(), one.claim(), event), one.cause(), one.diedAt()));
+                all.add(new Dead(
+                        new ClaimedItem(queue, item.instanceQueue(), one.claim(), event), one.cause(), one.diedAt()));
             }
         }
         return documents.replace(
                 all,
                 one -> one.item().event(),
-                one -> Reader.instance(ClaimedItem.of(queue, one.item()).line().no()),
+                one -> Reader.instance(
+                        ClaimedItem.of(queue, one.item()).instanceQueue().no()),
                 (one, deletion) ->
                         new Dead(ClaimedItem.of(queue, one.item()).with(deletion), one.cause(), one.diedAt()));
     }
 
     /** Requeues the dead items of an instance, and returns their number. */
     public long requeue(String tenant, String instance) {
-        Optional<InstanceQueue> line = claims.line(queue, tenant, instance);
-        long back = line.map(one -> claims.requeue(one.no(), Optional.empty())).orElse(0L);
-        line.ifPresent(depths::requeued);
-        line.ifPresent(changed);
+        Optional<InstanceQueue> instanceQueue = claims.instanceQueue(queue, tenant, instance);
+        long back = instanceQueue
+                .map(one -> claims.requeue(one.no(), Optional.empty()))
+                .orElse(0L);
+        instanceQueue.ifPresent(depths::requeued);
+        instanceQueue.ifPresent(changed);
         return back;
     }
 
@@ -84,7 +89,8 @@ public final class DeadItems {
         return items.stream()
                 .map(dead -> {
                     ClaimedItem item = ClaimedItem.of(queue, dead.item());
-                    return new DeadItem(item.line(), new Claims.Dead(item.claim(), dead.cause(), dead.diedAt()));
+                    return new DeadItem(
+                            item.instanceQueue(), new Claims.Dead(item.claim(), dead.cause(), dead.diedAt()));
                 })
                 .toList();
     }
@@ -92,7 +98,7 @@ public final class DeadItems {
     /** Requeues those of some items that are dead, one instance after another, and returns their number. */
     public long requeue(List<DeadItem> items) {
         Map<InstanceQueue, List<Long>> numbers = new LinkedHashMap<>();
-        items.forEach(item -> numbers.computeIfAbsent(item.line(), line -> new ArrayList<>())
+        items.forEach(item -> numbers.computeIfAbsent(item.instanceQueue(), instanceQueue -> new ArrayList<>())
                 .add(item.dead().claim().no()));
         long requeued = 0;
         for (Map.Entry<InstanceQueue, List<Long>> ofInstance : numbers.entrySet()) {
@@ -108,7 +114,7 @@ public final class DeadItems {
         long deleted = items.isEmpty()
                 ? 0
                 : claims.discard(items.stream().map(item -> item.dead().claim()).toList());
-        items.stream().map(DeadItem::line).distinct().forEach(changed.andThen(depths::requeued));
+        items.stream().map(DeadItem::instanceQueue).distinct().forEach(changed.andThen(depths::requeued));
         return deleted;
     }
 }

@@ -255,8 +255,8 @@ final class DeclaredInstance {
                 histories.rejectedItems(queue, allTenants ? null : spec.tenant(), spec.id(), fingerprint(), PAGE);
         items.stream()
                 .collect(Collectors.groupingBy(
-                        Claim::line, TreeMap::new, Collectors.mapping(Claim::no, Collectors.toList())))
-                .forEach((line, numbers) -> store.claims().requeue(line, Optional.of(numbers)));
+                        Claim::instanceNo, TreeMap::new, Collectors.mapping(Claim::no, Collectors.toList())))
+                .forEach((instanceNo, numbers) -> store.claims().requeue(instanceNo, Optional.of(numbers)));
         sweptAt = items.size() < PAGE ? time : sweptAt;
     }
 

@@ -56,25 +56,26 @@ final class ItemLoader {
     }
 
     /** Returns the items of claims that came with their events. If any is left out, it reads them all. */
-    List<Item> load(InstanceQueue line, List<Claim> got, List<LogRecord> events) {
+    List<Item> load(InstanceQueue instanceQueue, List<Claim> got, List<LogRecord> events) {
         itemEventCache.dropIfStale();
         if (events.size() < got.size()) {
-            return load(List.of(line), got);
+            return load(List.of(instanceQueue), got);
         }
         List<ClaimedItem> items = IntStream.range(0, got.size())
-                .mapToObj(i ->
-                        new ClaimedItem(queue, line, got.get(i), events.get(i).event()))
+                .mapToObj(i -> new ClaimedItem(
+                        queue, instanceQueue, got.get(i), events.get(i).event()))
                 .toList();
-        return read(got, Map.of(line.no(), line), () -> received(items));
+        return read(got, Map.of(instanceQueue.no(), instanceQueue), () -> received(items));
     }
 
     /** Returns the items of some claims on the given instances. */
-    List<Item> load(List<InstanceQueue> lines, List<Claim> got) {
+    List<Item> load(List<InstanceQueue> instanceQueues, List<Claim> got) {
         if (got.isEmpty()) {
             itemEventCache.dropIfStale();
             return List.of();
         }
-        Map<Long, InstanceQueue> names = lines.stream().collect(Collectors.toMap(InstanceQueue::no, line -> line));
+        Map<Long, InstanceQueue> names =
+                instanceQueues.stream().collect(Collectors.toMap(InstanceQueue::no, instanceQueue -> instanceQueue));
         Found found = read(got, names, () -> itemEventCache.of(queue, got));
         List<ClaimedItem> stored = new ArrayList<>();
         List<Claim> gone = new ArrayList<>();
@@ -83,13 +84,14 @@ final class ItemLoader {
         for (Claim claim : got) {
             QueueItemEventCache.EventKey eventKey = QueueItemEventCache.EventKey.of(claim);
             Event event = found.events().get(eventKey);
-            InstanceQueue line = names.get(claim.line());
+            InstanceQueue instanceQueue = names.get(claim.instanceNo());
             if (event != null
                     && unreadable.stream()
-                            .anyMatch(one -> one.line() == claim.line() && one.entityNo() == claim.entityNo())) {
+                            .anyMatch(one ->
+                                    one.instanceNo() == claim.instanceNo() && one.entityNo() == claim.entityNo())) {
                 later.add(claim); // MUST NOT overtake its entity's unreadable item
-            } else if (event != null && line != null) {
-                stored.add(new ClaimedItem(queue, line, claim, event));
+            } else if (event != null && instanceQueue != null) {
+                stored.add(new ClaimedItem(queue, instanceQueue, claim, event));
             } else {
                 (found.unreadable().contains(eventKey) ? unreadable : gone).add(claim);
             }
@@ -134,12 +136,12 @@ final class ItemLoader {
     }
 
     /** Runs a query. On failure, releases the claims so that they need not wait for their lease to expire. */
-    private <R> R read(List<Claim> got, Map<Long, InstanceQueue> lines, Supplier<R> query) {
+    private <R> R read(List<Claim> got, Map<Long, InstanceQueue> instanceQueues, Supplier<R> query) {
         try {
             return query.get();
         } catch (RuntimeException unread) {
             try {
-                settler.releaseClaims(got, lines, new Holding(false, settler.pauseOf(got), false, 0, null));
+                settler.releaseClaims(got, instanceQueues, new Holding(false, settler.pauseOf(got), false, 0, null));
             } catch (RuntimeException alsoThis) {
                 unread.addSuppressed(alsoThis);
             }

@@ -63,13 +63,13 @@ public final class ItemSettler {
     }
 
     /** Gives back claims that never became items. */
-    void releaseClaims(List<Claim> claimed, Map<Long, InstanceQueue> lines, Holding how) {
+    void releaseClaims(List<Claim> claimed, Map<Long, InstanceQueue> instanceQueues, Holding how) {
         if (!claimed.isEmpty()) {
             claims.hold(claimed, how);
             for (Claim one : claimed) {
-                InstanceQueue line = Objects.requireNonNull(lines.get(one.line()));
-                instanceSelector.mayHaveMore(line);
-                settled(line);
+                InstanceQueue instanceQueue = Objects.requireNonNull(instanceQueues.get(one.instanceNo()));
+                instanceSelector.mayHaveMore(instanceQueue);
+                settled(instanceQueue);
             }
         }
     }
@@ -169,9 +169,9 @@ public final class ItemSettler {
     }
 
     /** Stores that some instances have begun to fail, or that they work again. */
-    void markFailing(List<InstanceQueue> lines, boolean fails) {
-        if (!lines.isEmpty()) {
-            itemRetries.markFailing(Lines.numbers(lines), fails);
+    void markFailing(List<InstanceQueue> instanceQueues, boolean fails) {
+        if (!instanceQueues.isEmpty()) {
+            itemRetries.markFailing(InstanceQueues.numbers(instanceQueues), fails);
         }
     }
 
@@ -184,14 +184,14 @@ public final class ItemSettler {
     Settled hold(List<? extends Item> items, Holding how) {
         Settled settled = splitByOutcome(items, some -> claims.hold(some, how));
         items.forEach(
-                item -> instanceSelector.mayHaveMore(ClaimedItem.of(queue, item).line()));
+                item -> instanceSelector.mayHaveMore(ClaimedItem.of(queue, item).instanceQueue()));
         return settled(items, settled);
     }
 
     private Settled settled(List<? extends Item> items, Settled settled) {
         boolean free = false;
         for (Item item : items) {
-            free |= settled(ClaimedItem.of(queue, item).line());
+            free |= settled(ClaimedItem.of(queue, item).instanceQueue());
         }
         if (free) {
             wakeConsumers.run();
@@ -199,9 +199,9 @@ public final class ItemSettler {
         return settled;
     }
 
-    private boolean settled(InstanceQueue line) {
-        depths.touched(line);
-        return instanceSelector.settled(line);
+    private boolean settled(InstanceQueue instanceQueue) {
+        depths.touched(instanceQueue);
+        return instanceSelector.settled(instanceQueue);
     }
 
     private Settled splitByOutcome(List<? extends Item> items, UnaryOperator<List<Claim>> how) {

@@ -23,7 +23,7 @@ final class SingleInstanceClaimer {
     private final OutcomeRecorder recorder;
 
     /** The instance of this step's round trip, or null if the step needs separate calls. */
-    private @Nullable InstanceQueue line;
+    private @Nullable InstanceQueue instanceQueue;
 
     /** The instance's limit as of the last round trip, or 0 if that was refused. */
     private int inFlightLimit;
@@ -38,8 +38,8 @@ final class SingleInstanceClaimer {
     /** Stores the outcomes, except acknowledgements that this step may send with its claim. */
     void settleOrDefer(ConsumerSpec spec, boolean mayDefer) {
         // A due retry needs the places that the acknowledgement frees.
-        line = mayDefer && retries.dueIn(Bulkhead.OPEN) > 0 ? itemClaimer.namedInstance(spec) : null;
-        if (line == null) {
+        instanceQueue = mayDefer && retries.dueIn(Bulkhead.OPEN) > 0 ? itemClaimer.namedInstance(spec) : null;
+        if (instanceQueue == null) {
             inFlightLimit = 0;
             recorder.settle();
         } else {
@@ -49,7 +49,7 @@ final class SingleInstanceClaimer {
 
     /** Returns whether this step's first attempts come from {@link #claim}. */
     boolean isActive() {
-        return line != null;
+        return instanceQueue != null;
     }
 
     /** Returns whether the consumer's running items fill the instance's in-flight limit, so that a claim would find nothing. */
@@ -59,7 +59,7 @@ final class SingleInstanceClaimer {
 
     /** Acknowledges and claims. An instance with a rate limit, or in any unusual state, needs separate calls. */
     List<Item> claim(ConsumerSpec spec, int most) {
-        InstanceQueue named = Objects.requireNonNull(line);
+        InstanceQueue named = Objects.requireNonNull(instanceQueue);
         boolean isRateLimited = itemClaimer.isRateLimited();
         if (isRateLimited || retries.hasDue()) {
             inFlightLimit = 0;

@@ -36,13 +36,14 @@ final class TenantCopies {
      *
      * @param generation that of {@link QueueItemEventCache}, which changes when a restore may have undone what was read
      */
-    List<InstanceQueue> among(List<InstanceQueue> lines, long generation) {
-        List<InstanceQueue> named =
-                lines.stream().filter(line -> line.id().equals(id)).toList();
+    List<InstanceQueue> among(List<InstanceQueue> instanceQueues, long generation) {
+        List<InstanceQueue> named = instanceQueues.stream()
+                .filter(instanceQueue -> instanceQueue.id().equals(id))
+                .toList();
         return named.stream().allMatch(TenantCopies::isDefault) ? named : marked(named, generation);
     }
 
-    private synchronized List<InstanceQueue> marked(List<InstanceQueue> lines, long generation) {
+    private synchronized List<InstanceQueue> marked(List<InstanceQueue> instanceQueues, long generation) {
         if (generation != knownGeneration) {
             knownGeneration = generation;
             knownChange = 0;
@@ -60,12 +61,12 @@ final class TenantCopies {
                 knownChange = one.change();
             }
         } while (page.size() == PAGE);
-        return lines.stream()
-                .filter(line -> isDefault(line) || copies.contains(line.no()))
+        return instanceQueues.stream()
+                .filter(instanceQueue -> isDefault(instanceQueue) || copies.contains(instanceQueue.no()))
                 .toList();
     }
 
-    private static boolean isDefault(InstanceQueue line) {
-        return line.tenant().equals(EntityRef.DEFAULT_TENANT);
+    private static boolean isDefault(InstanceQueue instanceQueue) {
+        return instanceQueue.tenant().equals(EntityRef.DEFAULT_TENANT);
     }
 }

@@ -42,16 +42,32 @@ import org.jspecify.annotations.Nullable;
 final class CrashGuard {
 
     private static final SanitizingLogger LOG = SanitizingLogger.of(CursorWorker.class);
+
+    /** An event is parked once its process has died this many times during the event's isolated calls. */
     private static final int CRASHES_TO_PARK = 3;
+
+    /** How long a call is postponed while another partition of this node calls an event that was in a crash. */
     private static final Duration POLL = Duration.ofMillis(100);
 
-    /** An owner checkpoints after a batch, or a time slice per thread. This multiple of either limits the suspects. */
+    /**
+     * The safety factor in the estimate of how far a dead owner got beyond its last checkpoint. An owner checkpoints after one batch
+     * of events, or after one {@link TimeSlice} per thread. The new owner has therefore passed the suspects once it has handled this
+     * many batches, or has spent this many time slices per thread in calls. It also makes at least this many calls per thread.
+     */
     private static final int MARGIN = 4;
 
-    /** The part of a call that may be the cost of its own transaction, which the dead owner did not have. */
+    /**
+     * Subtracted from each call's duration before that counts toward the time slices of {@link #MARGIN}. An isolated event has a
+     * transaction of its own, while the dead owner shared one among many events. Counting that cost would end the isolation before
+     * the new owner has reached the event that kills the process.
+     */
     private static final long CALL_OVERHEAD = Duration.ofMillis(20).toNanos();
 
-    /** Ends the isolation of a slow batch handler after a minute per thread. A culprit beyond that costs further deaths. */
+    /**
+     * How many times faster a batch handler is assumed to handle events in batches than singly. The duration of its isolated calls is
+     * divided by this, so the four time slices of {@link #MARGIN} end its isolation after a minute per thread. If the event that kills
+     * the process lies beyond that point, further deaths isolate the partition again.
+     */
     private static final int BATCH_SPEEDUP = 15;
 
     private final OwnedPartition partition;

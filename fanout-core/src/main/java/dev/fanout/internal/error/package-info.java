@@ -4,4 +4,3 @@
 package dev.fanout.internal.error;
 
 import org.jspecify.annotations.NullMarked;
-

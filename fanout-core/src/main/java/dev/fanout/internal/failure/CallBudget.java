@@ -9,9 +9,9 @@ import java.time.Duration;
  * Decides whether a free handler thread makes a first attempt, makes a retry, or waits. Not thread-safe.
  *
  * <p><b>Isolation.</b> A quarter of the threads is reserved for retries, and first attempts have priority on the others.
- * With fewer than four threads, retries rest after each call until they have used no more than that share. Each retry
- * that succeeds lets two more run on idle threads, as in TCP's slow start, so a backlog of retries drains at full speed
- * once the target has recovered.
+ * With fewer than four threads, a cooldown after each retry keeps retries to that share of the time. Beyond the reserve,
+ * a retry needs an idle thread and a token. Each retry takes one token per entity, a success adds two, and a failure
+ * removes all. As in TCP's slow start, a backlog of retries therefore drains at full speed once the target has recovered.
  *
  * <p><b>Back-off.</b> This is a circuit breaker whose calls are the probes. After {@value #FREE_FAILURES} failures in a
  * row, the pause before the n-th further call is (n/100)² times {@code retryBackoff}, and at most ten times. With the
@@ -52,11 +52,11 @@ public final class CallBudget {
     private static final int SUSPICIOUS_FAILURES = 8;
 
     /** A batch of retries that contains a poison event fails as a whole, so it needs several successes before it. */
-    private static final int CREDIT_FOR_BATCHES = 8;
+    private static final int TOKENS_FOR_BATCHES = 8;
 
     private final int threads;
     private final int reserved;
-    private final int maxCredit;
+    private final int maxRetryTokens;
     private final double backoffNanos;
     private final double maxPauseNanos;
     private final Breaker firstAttempts = new Breaker();
@@ -65,20 +65,25 @@ public final class CallBudget {
 
     private boolean otherTenantWaits;
     private int runningRetries;
-    private int credit;
-    private long creditFrom;
-    private long restUntil;
+    private int retryTokens;
+
+    /** A failed retry that kept a first attempt waiting suspends the use of tokens until this time. */
+    private long tokensUsableFrom;
+
+    /** Until this time, retries leave the reserved threads to first attempts that are ready or may follow. */
+    private long cooldownUntil;
+
     private long contendedUntil;
 
     /** Creates the budget of a handler that runs up to {@code threads} calls at a time. */
     public CallBudget(int threads, Settings settings, long now) {
         this.threads = threads;
         this.reserved = Math.max(1, threads / 4);
-        this.maxCredit = threads == 1 ? settings.slabRecords() : threads;
+        this.maxRetryTokens = threads == 1 ? settings.slabRecords() : threads;
         this.backoffNanos = (double) AsyncCalls.nanos(settings.retryBackoff());
         this.maxPauseNanos = Math.min(10 * backoffNanos, (double) AsyncCalls.nanos(settings.retryBackoffCap()));
-        this.creditFrom = now;
-        this.restUntil = now;
+        this.tokensUsableFrom = now;
+        this.cooldownUntil = now;
         this.contendedUntil = now;
     }
 
@@ -88,22 +93,23 @@ public final class CallBudget {
         boolean mayRetry = hasRetry && retries.remaining(now) <= 0;
         // A retry's failure would not count before another call has succeeded.
         boolean yields = mayBegin && firstAttempts.failures == 1 && firstAttempts.paused;
-        boolean resting = yields || (restUntil - now > 0 && (contendedUntil - now > 0 || mayBegin));
-        if (mayRetry && runningRetries < reserved && !resting) {
+        boolean coolingDown = yields || (cooldownUntil - now > 0 && (contendedUntil - now > 0 || mayBegin));
+        if (mayRetry && runningRetries < reserved && !coolingDown) {
             return Turn.RETRY;
         }
         if (mayBegin) {
             return Turn.FIRST_ATTEMPT;
         }
-        return mayRetry && credit > 0 && now - creditFrom >= 0 ? Turn.RETRY : Turn.WAIT;
+        return mayRetry && retryTokens > 0 && now - tokensUsableFrom >= 0 ? Turn.RETRY : Turn.WAIT;
     }
 
     /** After {@link Turn#WAIT}, returns the nanoseconds until time alone may change that; {@link Long#MAX_VALUE} for never. */
     public long nextTurnIn(boolean hasFirstAttempt, boolean hasRetry, long now) {
         long first = hasFirstAttempt ? firstAttemptIn(now) : Long.MAX_VALUE;
-        long onReserve = runningRetries >= reserved ? Long.MAX_VALUE : Math.min(restUntil - now, contendedUntil - now);
-        long onCredit = credit > 0 ? creditFrom - now : Long.MAX_VALUE;
-        long retry = hasRetry ? Math.max(retries.remaining(now), Math.min(onReserve, onCredit)) : Long.MAX_VALUE;
+        long onReserve =
+                runningRetries >= reserved ? Long.MAX_VALUE : Math.min(cooldownUntil - now, contendedUntil - now);
+        long onTokens = retryTokens > 0 ? tokensUsableFrom - now : Long.MAX_VALUE;
+        long retry = hasRetry ? Math.max(retries.remaining(now), Math.min(onReserve, onTokens)) : Long.MAX_VALUE;
         return Math.max(0, Math.min(first, retry));
     }
 
@@ -128,7 +134,7 @@ public final class CallBudget {
 
     /** Returns how many entities a handler of batches may retry in one call. */
     public int retriesPerCall() {
-        return credit < CREDIT_FOR_BATCHES ? 1 : credit;
+        return retryTokens < TOKENS_FOR_BATCHES ? 1 : retryTokens;
     }
 
     /** Returns whether the last first attempts have all failed. */
@@ -142,7 +148,7 @@ public final class CallBudget {
         breaker(turn).paused = true;
         if (turn == Turn.RETRY) {
             runningRetries++;
-            credit = Math.max(0, credit - entities);
+            retryTokens = Math.max(0, retryTokens - entities);
         } else {
             contendedUntil = now + CONTENTION;
             otherTenants.startedAt = otherTenantWaits ? now : otherTenants.startedAt;
@@ -169,13 +175,13 @@ public final class CallBudget {
         }
         boolean failed = evidence == Evidence.FAILURE || evidence == Evidence.REJECTION;
         runningRetries--;
-        credit = failed ? 0 : Math.min(maxCredit, credit + 2 * entities);
+        retryTokens = failed ? 0 : Math.min(maxRetryTokens, retryTokens + 2 * entities);
         if (failed && othersWait) {
-            creditFrom = (creditFrom - now > 0 ? creditFrom : now) + (now - begun) * 4 / threads;
+            tokensUsableFrom = (tokensUsableFrom - now > 0 ? tokensUsableFrom : now) + (now - begun) * 4 / threads;
         }
         // Retries that succeed may use half of the time. A share that went unused in the last second is still valid.
-        long from = restUntil - (begun - SECOND) > 0 ? restUntil : begun - SECOND;
-        restUntil = (from - begun > 0 ? begun : from) + (now - begun) * (failed ? 4 : 2) * reserved / threads;
+        long from = cooldownUntil - (begun - SECOND) > 0 ? cooldownUntil : begun - SECOND;
+        cooldownUntil = (from - begun > 0 ? begun : from) + (now - begun) * (failed ? 4 : 2) * reserved / threads;
         contendedUntil = now;
     }
 

@@ -4,4 +4,3 @@
 package dev.fanout.internal.handler;
 
 import org.jspecify.annotations.NullMarked;
-

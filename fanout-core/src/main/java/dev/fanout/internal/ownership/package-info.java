@@ -4,4 +4,3 @@
 package dev.fanout.internal.ownership;
 
 import org.jspecify.annotations.NullMarked;
-

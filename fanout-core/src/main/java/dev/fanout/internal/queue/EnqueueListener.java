@@ -9,5 +9,5 @@ import java.util.List;
 public interface EnqueueListener {
 
     /** {@code isOnlyWriter} means that no other process enqueues for the queue, because its stream has one partition. */
-    void enqueued(String queue, List<InstanceQueue> lines, boolean isOnlyWriter);
+    void enqueued(String queue, List<InstanceQueue> instanceQueues, boolean isOnlyWriter);
 }

@@ -33,14 +33,14 @@ public interface Claims {
     /**
      * An item that a consumer has claimed.
      *
-     * @param line the instance number
+     * @param instanceNo the instance number
      * @param no the item number, which increases within the instance queue
      * @param attempt the delivery count, including this delivery; distinguishes successive leases
      * @param entityNo the event's entity number
      * @param version the event's version
      * @param asOf a store-defined value that distinguishes this item from one that reuses its number after a crash
      */
-    record Claim(long line, long no, int attempt, long entityNo, long version, long asOf) {}
+    record Claim(long instanceNo, long no, int attempt, long entityNo, long version, long asOf) {}
 
     /**
      * Describes how to extend, release or fail unfinished items.
@@ -114,7 +114,7 @@ public interface Claims {
      * @param id the instance id
      * @return the instance queue, or empty if the instance is not registered
      */
-    Optional<InstanceQueue> line(String queue, String tenant, String id);
+    Optional<InstanceQueue> instanceQueue(String queue, String tenant, String id);
 
     /**
      * Lists the instance queues that have waiting or in-flight items. Costs one probe for each, so callers should not
@@ -125,19 +125,19 @@ public interface Claims {
      * @param limit the maximum number of instance queues
      * @return the instance queues, by ascending number
      */
-    List<InstanceQueue> lines(String queue, long after, int limit);
+    List<InstanceQueue> nonEmptyInstanceQueues(String queue, long after, int limit);
 
     /**
      * Claims items from instance queues in turn, whatever their state. Items that are due for redelivery come first.
      * Skips an instance queue that another claim is reading.
      *
-     * @param lines distinct instance numbers
+     * @param instances distinct instance numbers
      * @param most the maximum number of items
      * @param lease the lease duration
      * @param attempts the number of failures after which an item is dead; an expired lease counts as a failure
      * @return the items
      */
-    List<Claim> claim(List<Long> lines, int most, Duration lease, int attempts);
+    List<Claim> claim(List<Long> instances, int most, Duration lease, int attempts);
 
     /**
      * Reads the events of claimed items.
@@ -176,11 +176,11 @@ public interface Claims {
     /**
      * Lists the dead items of instances.
      *
-     * @param lines distinct instance numbers
+     * @param instances distinct instance numbers
      * @param limit the maximum number of items per instance
      * @return the items; within an instance, the earliest dead-lettered first
      */
-    List<Dead> dead(Collection<Long> lines, int limit);
+    List<Dead> dead(Collection<Long> instances, int limit);
 
     /**
      * Selects dead items of a queue. A null, or the version 0, matches any. An instance needs a tenant, and an entity an instance.
@@ -201,7 +201,7 @@ public interface Claims {
     }
 
     /** A dead item with its instance. */
-    record DeadItem(InstanceQueue line, Dead dead) {}
+    record DeadItem(InstanceQueue instanceQueue, Dead dead) {}
 
     /** Lists the selected items in one statement, the earliest dead-lettered first. A cause is cut to its {@link Causes#message}. */
     List<DeadItem> selectDead(String queue, DeadSelection selection, int limit);
@@ -209,11 +209,11 @@ public interface Claims {
     /**
      * Requeues dead items of an instance and resets their failure counts.
      *
-     * @param line the instance number
+     * @param instanceNo the instance number
      * @param items the item numbers; empty for all
      * @return the number of items requeued
      */
-    long requeue(long line, Optional<List<Long>> items);
+    long requeue(long instanceNo, Optional<List<Long>> items);
 
     /**
      * Counts the waiting items of a tenant's instances. The cost grows with the number of items.

@@ -174,12 +174,12 @@ public interface Cursors<T> {
         /**
          * Returns a copy of this checkpoint that also writes to instance queues.
          *
-         * @param lines the changes to instance queues
+         * @param changes the changes to instance queues
          * @return the copy
          */
-        public Checkpoint enqueueing(Queues.Enqueued lines) {
+        public Checkpoint enqueueing(Queues.Enqueued changes) {
             return new Checkpoint(
-                    lease, attachment, partition, from, to, gates, passed, parking, forwarded, lines, last);
+                    lease, attachment, partition, from, to, gates, passed, parking, forwarded, changes, last);
         }
 
         /** Copies the collections. */

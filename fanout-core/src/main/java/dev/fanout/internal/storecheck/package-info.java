@@ -4,4 +4,3 @@
 package dev.fanout.internal.storecheck;
 
 import org.jspecify.annotations.NullMarked;
-

@@ -4,4 +4,3 @@
 package dev.fanout.internal.text;
 
 import org.jspecify.annotations.NullMarked;
-

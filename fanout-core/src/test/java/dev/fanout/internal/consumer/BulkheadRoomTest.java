@@ -51,8 +51,8 @@ class BulkheadRoomTest {
 
         Bulkhead bulkhead = Bulkhead.of(threads, script.lastCalls, leases, script.now);
 
-        assertThat(bulkhead.room(Pace.SLOW)).isEqualTo(forSlow);
-        assertThat(bulkhead.room(Pace.FAILING)).isEqualTo(forFailing);
+        assertThat(bulkhead.room(LatencyClass.SLOW)).isEqualTo(forSlow);
+        assertThat(bulkhead.room(LatencyClass.FAILING)).isEqualTo(forFailing);
         assertThat(bulkhead.admits(CallScript.line(FAILING))).isEqualTo(forFailing > 0);
         assertThat(bulkhead.admits(CallScript.line(QUICK))).isTrue();
     }
@@ -77,7 +77,7 @@ class BulkheadRoomTest {
 
         bulkhead.add(List.of(item, item, item));
 
-        assertThat(bulkhead.room(Pace.FAILING)).isEqualTo(5);
+        assertThat(bulkhead.room(LatencyClass.FAILING)).isEqualTo(5);
     }
 
     private void lease(CallScript script, long instance, int count) {

@@ -28,11 +28,11 @@ class LastCallsTest {
             refused deferred          | QUICK   | 1 | false
             """)
     void the_last_call_gives_the_pace_and_only_a_later_success_ends_the_failures(
-            String calls, Pace pace, int failures, boolean passes) {
+            String calls, LatencyClass pace, int failures, boolean passes) {
         CallScript script = new CallScript(false);
 
         assertThat(script.run(1, calls)).isEqualTo(passes);
-        assertThat(script.lastCalls.paceOf(CallScript.line(1))).isEqualTo(pace);
+        assertThat(script.lastCalls.latencyClassOf(CallScript.line(1))).isEqualTo(pace);
         assertThat(script.lastCalls.failures(CallScript.line(1))).isEqualTo(failures);
     }
 
@@ -58,9 +58,9 @@ class LastCallsTest {
 
         script.run(1, calls);
 
-        assertThat(script.lastCalls.restsFor(CallScript.line(1), false, script.now))
+        assertThat(script.lastCalls.remainingBackoff(CallScript.line(1), false, script.now))
                 .isEqualTo(Duration.ofMillis(firstAttempts).toNanos());
-        assertThat(script.lastCalls.restsFor(CallScript.line(1), true, script.now))
+        assertThat(script.lastCalls.remainingBackoff(CallScript.line(1), true, script.now))
                 .isEqualTo(Duration.ofMillis(retries).toNanos());
     }
 

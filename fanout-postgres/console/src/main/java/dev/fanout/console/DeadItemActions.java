@@ -82,8 +82,10 @@ record DeadItemActions(String name, Exchange exchange, String child) {
     private Page confirmation(Review review, boolean discards, String back) {
         int count = review.items().size();
         String items = Formats.count(count, "dead item", "dead items");
-        long instances =
-                review.items().stream().map(item -> item.line().no()).distinct().count();
+        long instances = review.items().stream()
+                .map(item -> item.instanceQueue().no())
+                .distinct()
+                .count();
         String owner = exchange.optional("scope").equals("item")
                 ? "version " + exchange.optional("version") + " of " + exchange.entity() + " in the instance "
                         + exchange.optional("instance")

@@ -224,7 +224,9 @@ class ArchitectureTest {
                     .and(not(isFanout()))
                     .and(not(CODEC)))
             .should()
-            .dependOnClassesThat(resideInAPackage("dev.fanout.internal..").and(resideOutsideOfPackages(SHARED)).and(not(TABLE_AUDITS)));
+            .dependOnClassesThat(resideInAPackage("dev.fanout.internal..")
+                    .and(resideOutsideOfPackages(SHARED))
+                    .and(not(TABLE_AUDITS)));
 
     @ArchTest
     static final ArchRule the_insides_of_the_store_are_its_own = noClasses()

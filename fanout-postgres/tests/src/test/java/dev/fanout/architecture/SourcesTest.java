@@ -37,7 +37,7 @@ class SourcesTest {
     /** The qualified name of an internal class outside the packages that all modules share, unless it is in a string. */
     private static final Pattern INTERNAL_CLASS = Pattern.compile(
             "(?<![\".])dev\\.fanout\\.(?!internal\\.(?:text|error|store|problem|call|handler|ownership|bridge)\\.)"
- + "[a-z.]*internal\\.[a-z.]*[A-Z]\\w*");
+                    + "[a-z.]*internal\\.[a-z.]*[A-Z]\\w*");
 
     private static final Path ROOT = root();
 

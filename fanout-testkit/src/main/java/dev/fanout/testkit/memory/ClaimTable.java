@@ -542,7 +542,7 @@ final class ClaimTable {
         Optional<UnsettledItem> owned = owned(claim);
         owned.ifPresent(entry -> {
             delete(entry.key());
-            releaseNext(claim.line(), claim.entityNo(), now);
+            releaseNext(claim.instanceNo(), claim.entityNo(), now);
         });
         return owned.isPresent();
     }
@@ -569,11 +569,11 @@ final class ClaimTable {
                     ? entry.failed(update.attempts(), String.valueOf(update.cause()), now)
                     : entry.withCause(update.cause(), now);
             if (next.itemState() == ItemState.DEAD && update.attempts() > 0) {
-                undoLog.put(retryableAttempts, new ItemKey(claim.line(), claim.no()), entry.attempts());
+                undoLog.put(retryableAttempts, new ItemKey(claim.instanceNo(), claim.no()), entry.attempts());
             }
             ItemState itemState = update.inFlight() ? ItemState.IN_FLIGHT : ItemState.WAITING;
             put(next.itemState() == ItemState.DEAD ? next : next.to(itemState, now.plus(update.after())));
-            releaseNext(claim.line(), claim.entityNo(), now);
+            releaseNext(claim.instanceNo(), claim.entityNo(), now);
             mark(next, update.mark(), now);
         });
         return owned.isPresent();
@@ -594,7 +594,7 @@ final class ClaimTable {
     }
 
     int failedCalls(Claim claim) {
-        ItemKey key = new ItemKey(claim.line(), claim.no());
+        ItemKey key = new ItemKey(claim.instanceNo(), claim.no());
         return (int) failedAttempts.getOrDefault(key, List.of()).stream()
                 .filter(attempt -> attempt > retryableAttempts.getOrDefault(key, 0) && attempt < claim.attempt())
                 .count();
@@ -635,15 +635,15 @@ final class ClaimTable {
     }
 
     Optional<UnsettledItem> owned(Claim claim) {
-        return Optional.ofNullable(unsettledItems.get(new ItemKey(claim.line(), claim.no())))
+        return Optional.ofNullable(unsettledItems.get(new ItemKey(claim.instanceNo(), claim.no())))
                 .filter(entry -> entry.itemState() == ItemState.IN_FLIGHT && entry.attempts() == claim.attempt())
                 .filter(entry -> matches(claim, entry.item()));
     }
 
     /** Removes a claimed item from its instance queue, if present. */
     Optional<QueuedItem> take(Claim claim) {
-        QueuedItem item = queues.items(claim.line()).get(claim.no());
-        return item != null && matches(claim, item) ? take(claim.line(), claim.no()) : Optional.empty();
+        QueuedItem item = queues.items(claim.instanceNo()).get(claim.no());
+        return item != null && matches(claim, item) ? take(claim.instanceNo(), claim.no()) : Optional.empty();
     }
 
     /**
@@ -691,13 +691,13 @@ final class ClaimTable {
 
     /** Deletes a dead item. Returns false if it is not dead, or has changed since it was listed. */
     boolean discard(Claim listed, Instant now) {
-        ItemKey key = new ItemKey(listed.line(), listed.no());
+        ItemKey key = new ItemKey(listed.instanceNo(), listed.no());
         UnsettledItem entry = unsettledItems.get(key);
         if (entry == null
                 || entry.itemState() != ItemState.DEAD
                 || entry.attempts() != listed.attempt()
                 || !matches(listed, entry.item())
-                || queues.instance(listed.line()).isEmpty()) {
+                || queues.instance(listed.instanceNo()).isEmpty()) {
             return false;
         }
         discard(entry, now);
@@ -717,7 +717,7 @@ final class ClaimTable {
     }
 
     void reject(Claim claim, String fingerprint) {
-        ItemKey key = new ItemKey(claim.line(), claim.no());
+        ItemKey key = new ItemKey(claim.instanceNo(), claim.no());
         UnsettledItem entry = unsettledItems.get(key);
         if (entry != null && entry.attempts() == claim.attempt()) {
             undoLog.put(rejections, key, Map.entry(claim.attempt(), fingerprint));
@@ -772,7 +772,7 @@ final class ClaimTable {
             return 0;
         }
         holdSuccessors(owned(claim).orElseThrow(), now);
-        ItemKey key = new ItemKey(claim.line(), claim.no());
+        ItemKey key = new ItemKey(claim.instanceNo(), claim.no());
         int retries = scheduledRetries.getOrDefault(key, 0);
         if (retries > 0 && scheduledDue.getOrDefault(key, now).isAfter(now)) {
             return retries;

@@ -278,7 +278,7 @@ final class QueueTable {
 
     /** The tenant sequence of an item's event; 0 if the stream has none or the record is gone. */
     long tenantSequence(Claim item, LogTable log) {
-        return Optional.ofNullable(delivered.get(new DeliveryKey(item.line(), item.entityNo(), item.version())))
+        return Optional.ofNullable(delivered.get(new DeliveryKey(item.instanceNo(), item.entityNo(), item.version())))
                 .flatMap(at -> log.at(at.partition().stream(), at.partition().partition(), at.position()))
                 .map(LogTable.LogRow::tenantSequence)
                 .orElse(0L);

@@ -31,7 +31,7 @@ public record PostgresItemRetries(StoreContext storeContext) implements ItemRetr
         return storeContext.connectionRunner().autocommit("finding requeued items", connection -> {
             try (PreparedStatement statement = prepare(connection, "queue/read-requeued")) {
                 Parameters.of(statement)
-                        .add(claims.stream().mapToLong(Claim::line).toArray())
+                        .add(claims.stream().mapToLong(Claim::instanceNo).toArray())
                         .add(claims.stream().mapToLong(Claim::no).toArray())
                         .add(claims.stream().mapToInt(Claim::attempt).toArray());
                 Map<Claim, Requeued> found = new HashMap<>();
@@ -60,7 +60,7 @@ public record PostgresItemRetries(StoreContext storeContext) implements ItemRetr
     private int count(String action, String name, Claim claim) {
         return storeContext.connectionRunner().autocommit(action, connection -> {
             try (PreparedStatement statement = prepare(connection, name)) {
-                Parameters.of(statement).add(claim.line()).add(claim.no()).add(claim.attempt());
+                Parameters.of(statement).add(claim.instanceNo()).add(claim.no()).add(claim.attempt());
                 return (int) MultiResults.of(statement).skip(1).number();
             }
         });

@@ -148,7 +148,7 @@ public final class PostgresFilterHistories implements FilterHistories {
         write(
                 "marking a rejected item",
                 "queue/reject-item",
-                call -> call.set("instance", item.line())
+                call -> call.set("instance", item.instanceNo())
                         .set("item", item.no())
                         .set("attempt", item.attempt())
                         .set("filter", fingerprint));

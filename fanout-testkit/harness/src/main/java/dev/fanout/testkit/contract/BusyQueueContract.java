@@ -81,8 +81,10 @@ abstract class BusyQueueContract<T> extends QueueFixture<T> {
                 .toList();
         claims.hold(claim(instanceNos.get(0), 1), BACK);
         claims.hold(claim(instanceNos.get(1), 1), BACK);
-        assertThat(claims.lines(QUEUE, 0, 2)).extracting(InstanceQueue::no).isEqualTo(instanceNos.subList(0, 2));
-        assertThat(claims.lines(QUEUE, instanceNos.get(1), 2))
+        assertThat(claims.nonEmptyInstanceQueues(QUEUE, 0, 2))
+                .extracting(InstanceQueue::no)
+                .isEqualTo(instanceNos.subList(0, 2));
+        assertThat(claims.nonEmptyInstanceQueues(QUEUE, instanceNos.get(1), 2))
                 .extracting(InstanceQueue::no)
                 .containsExactly(instanceNos.get(2));
     }

@@ -79,7 +79,7 @@ abstract class ClaimContract<T> extends QueueFixture<T> {
 
         List<Claim> claimed =
                 claims.claimInBulk(List.of(first, actor, last), 12, MINUTE).claims();
-        assertThat(claimed.stream().map(Claim::line))
+        assertThat(claimed.stream().map(Claim::instanceNo))
                 .containsExactly(first, first, first, first, first, first, first, first, actor, last, last, last);
         assertThat(names(first(claimed, 8))).containsExactly("b1", "c1", "a2", "b2", "c2", "a3", "b3", "c3");
         assertThat(claims.acknowledge(claimed)).isEmpty();
@@ -221,7 +221,7 @@ abstract class ClaimContract<T> extends QueueFixture<T> {
     /** Acknowledges what any kind of claim returns, and tries the bulk claims first. */
     private List<String> drain(long instanceNo) {
         List<String> names = new ArrayList<>();
-        String id = claims.line(QUEUE, TENANT, "actor").orElseThrow().no() == instanceNo ? "actor" : "idle";
+        String id = claims.instanceQueue(QUEUE, TENANT, "actor").orElseThrow().no() == instanceNo ? "actor" : "idle";
         while (true) {
             List<Claim> got = claims.claimInBulk(List.of(instanceNo), 1, MINUTE).claims();
             got = got.isEmpty()
@@ -248,7 +248,9 @@ abstract class ClaimContract<T> extends QueueFixture<T> {
 
         assertThat(drain(instanceNo)).containsExactly("b2", "c2", "b3", "c3");
         assertThat(claims.dead(List.of(instanceNo), 9)).hasSize(1);
-        assertThat(claims.lines(QUEUE, 0, 9)).as("a poll finds nothing").isEmpty();
+        assertThat(claims.nonEmptyInstanceQueues(QUEUE, 0, 9))
+                .as("a poll finds nothing")
+                .isEmpty();
         assertThat(store.queues().backlogs(List.of(instanceNo), 9)).containsEntry(instanceNo, 0);
 
         claims.requeue(instanceNo, Optional.empty());
@@ -263,7 +265,9 @@ abstract class ClaimContract<T> extends QueueFixture<T> {
         claims.hold(all.subList(1, 7), Holding.retry(Duration.ZERO, null));
         claims.hold(all.subList(0, 1), Holding.exhausted("broken"));
         assertThat(drain(instanceNo)).containsExactly("b1", "c1", "b2", "c2");
-        assertThat(claims.lines(QUEUE, 0, 9)).as("a poll finds nothing").isEmpty();
+        assertThat(claims.nonEmptyInstanceQueues(QUEUE, 0, 9))
+                .as("a poll finds nothing")
+                .isEmpty();
 
         claims.discard(List.of(claims.dead(List.of(instanceNo), 1).get(0).claim()));
 
@@ -427,10 +431,11 @@ abstract class ClaimContract<T> extends QueueFixture<T> {
         long full = registerAndEnqueue(InstanceSpec.of("full"));
         long empty = registerAndEnqueue(InstanceSpec.of("empty"), List.of());
         claims.hold(claim(full, 1), new Holding(false, Duration.ZERO, false, 0, null));
-        assertThat(claims.lines(QUEUE, 0, 10)).containsExactly(new InstanceQueue(full, TENANT, "full"));
-        assertThat(claims.lines(QUEUE, full, 10)).isEmpty();
-        assertThat(claims.lines("unknown", 0, 10)).isEmpty();
-        assertThat(claims.line("unknown", TENANT, "full")).isEmpty();
+        assertThat(claims.nonEmptyInstanceQueues(QUEUE, 0, 10))
+                .containsExactly(new InstanceQueue(full, TENANT, "full"));
+        assertThat(claims.nonEmptyInstanceQueues(QUEUE, full, 10)).isEmpty();
+        assertThat(claims.nonEmptyInstanceQueues("unknown", 0, 10)).isEmpty();
+        assertThat(claims.instanceQueue("unknown", TENANT, "full")).isEmpty();
         assertThat(claim(empty, 1)).isEmpty();
 
         assertThat(claims.tenants(QUEUE, "", 10)).containsExactly(TENANT);
@@ -462,7 +467,7 @@ abstract class ClaimContract<T> extends QueueFixture<T> {
         store.queues().remove(QUEUE, TENANT, "actor");
         assertThat(claim(instanceNo, 1)).isEmpty();
         assertThat(claims.claimInBulk(List.of(instanceNo), 1, MINUTE).claims()).isEmpty();
-        assertThat(claims.lines(QUEUE, 0, 10)).isEmpty();
+        assertThat(claims.nonEmptyInstanceQueues(QUEUE, 0, 10)).isEmpty();
     }
 
     @Test
@@ -501,7 +506,7 @@ abstract class ClaimContract<T> extends QueueFixture<T> {
     @Test
     void an_item_that_reuses_the_number_of_a_lost_one_is_not_mistaken_for_it() {
         Claim claimed = claim(registerAndEnqueue(InstanceSpec.of("one")), 1).get(0);
-        Claim lost = new Claim(claimed.line(), claimed.no(), 1, claimed.entityNo() + 1, 1, 0);
+        Claim lost = new Claim(claimed.instanceNo(), claimed.no(), 1, claimed.entityNo() + 1, 1, 0);
         assertThat(claims.acknowledge(List.of(lost))).containsExactly(lost);
         assertThat(claims.hold(List.of(lost), FAILED)).containsExactly(lost);
         assertThat(claims.acknowledge(List.of(claimed))).isEmpty();
@@ -510,7 +515,7 @@ abstract class ClaimContract<T> extends QueueFixture<T> {
     /** Claims and acknowledges until no item is waiting or in flight. */
     private List<Claim> drain(Claims own, List<Long> instanceNos) {
         List<Claim> done = new ArrayList<>();
-        while (!own.lines(QUEUE, 0, 10).isEmpty()) {
+        while (!own.nonEmptyInstanceQueues(QUEUE, 0, 10).isEmpty()) {
             List<Claim> some =
                     new ArrayList<>(own.claimInBulk(instanceNos, 3, MINUTE).claims());
             some.addAll(own.claim(instanceNos, 3, MINUTE, ATTEMPTS));

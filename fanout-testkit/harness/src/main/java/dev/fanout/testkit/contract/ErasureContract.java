@@ -307,10 +307,10 @@ abstract class ErasureContract<T> extends QueueFixture<T> {
 
     @Test
     void a_scan_for_queue_items_notices_an_erasure() {
-        claims.lines(QUEUE, 0, 10);
+        claims.nonEmptyInstanceQueues(QUEUE, 0, 10);
         long before = claims.generation();
         erasures.erase(List.of(A));
-        claims.lines(QUEUE, 0, 10);
+        claims.nonEmptyInstanceQueues(QUEUE, 0, 10);
 
         assertThat(claims.generation()).isGreaterThan(before);
     }

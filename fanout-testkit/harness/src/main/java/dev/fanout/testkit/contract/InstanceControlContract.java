@@ -38,7 +38,7 @@ abstract class InstanceControlContract<T> extends QueueFixture<T> {
         assertThat(ids(Selection.PAUSED)).containsExactly("a");
         assertThat(claims.claimInBulk(List.of(instance), 1, HOUR).claims()).isEmpty();
         assertThat(claims.claim(List.of(instance), 1, HOUR, 5)).isEmpty();
-        assertThat(claims.lines(QUEUE, 0, 10)).isEmpty();
+        assertThat(claims.nonEmptyInstanceQueues(QUEUE, 0, 10)).isEmpty();
         assertThat(store.claims().contents(List.of(ALL, new Target(QUEUE, TENANT, "a"))))
                 .noneMatch(Contents::claimable);
         assertThat(claims.statistics(100, 100).get(0).longestUnclaimed()).isNull();
@@ -115,8 +115,12 @@ abstract class InstanceControlContract<T> extends QueueFixture<T> {
         withItems("also empty", 0);
         withItems("last", 1);
 
-        assertThat(claims.lines(QUEUE, 0, 10)).extracting(InstanceQueue::id).containsExactly("new", "due", "last");
-        assertThat(claims.lines(QUEUE, first, 1)).extracting(InstanceQueue::id).containsExactly("due");
+        assertThat(claims.nonEmptyInstanceQueues(QUEUE, 0, 10))
+                .extracting(InstanceQueue::id)
+                .containsExactly("new", "due", "last");
+        assertThat(claims.nonEmptyInstanceQueues(QUEUE, first, 1))
+                .extracting(InstanceQueue::id)
+                .containsExactly("due");
     }
 
     @Test

@@ -65,7 +65,8 @@ abstract class QueueFixture<T> extends StoreFixture<T> {
 
     final long registerAndEnqueue(InstanceSpec spec, List<LogRecord> records) {
         store.queues().register(QUEUE, List.of(new Registration(spec, null)));
-        long instanceNo = claims.line(QUEUE, TENANT, spec.id()).orElseThrow().no();
+        long instanceNo =
+                claims.instanceQueue(QUEUE, TENANT, spec.id()).orElseThrow().no();
         enqueue(new Enqueued(items(instanceNo, records), List.of(), Set.of()));
         return instanceNo;
     }

@@ -108,7 +108,7 @@ abstract class QueueOperationsContract<T> extends QueueFixture<T> {
         }
         store.attachments().attach(StoreRecords.child("small", "assets", "QUEUE", true, "00000000000000c2"));
         store.queues().register("small", List.of(new Registration(InstanceSpec.of("only"), null)));
-        long only = claims.line("small", TENANT, "only").orElseThrow().no();
+        long only = claims.instanceQueue("small", TENANT, "only").orElseThrow().no();
         enqueue(new Enqueued(items(only, read(assets(0))), List.of(), Set.of()));
 
         List<Statistics> all = claims.statistics(2, 100);

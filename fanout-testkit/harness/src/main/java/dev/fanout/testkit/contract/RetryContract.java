@@ -737,7 +737,7 @@ abstract class RetryContract<T> extends QueueFixture<T> {
         List<DeadItem> all = selectDead(DeadSelection.of(null, null));
         assertThat(all)
                 .extracting(
-                        DeadItem::line,
+                        DeadItem::instanceQueue,
                         item -> item.dead().cause(),
                         item -> item.dead().claim().no())
                 .containsExactly(

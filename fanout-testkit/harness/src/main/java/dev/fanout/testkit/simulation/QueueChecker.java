@@ -63,7 +63,7 @@ final class QueueChecker {
     }
 
     boolean isCompleted(Claim claim) {
-        InstanceQueue queue = queues.get(claim.line());
+        InstanceQueue queue = queues.get(claim.instanceNo());
         return queue == null || queue.completed().contains(ItemVersion.of(claim));
     }
 
@@ -84,7 +84,7 @@ final class QueueChecker {
         });
         Set<ItemVersion> sameBatch = new HashSet<>();
         for (Claim claim : claimed) {
-            InstanceQueue queue = queues.get(claim.line());
+            InstanceQueue queue = queues.get(claim.instanceNo());
             if (queue != null) {
                 claimed(queue, claim, sameBatch, claims);
                 sameBatch.add(ItemVersion.of(claim));
@@ -135,7 +135,7 @@ final class QueueChecker {
                     && before.log().partition() >= queue.firstPartition()
                     && !queue.completed().contains(item)
                     && !sameBatch.contains(item)
-                    && !isGivenUp(claims, claim.line(), item)
+                    && !isGivenUp(claims, claim.instanceNo(), item)
                     && !wasSkippedByReattachment(before)) {
                 violated(queue, "received v" + claim.version() + " before " + before);
             }
@@ -160,7 +160,7 @@ final class QueueChecker {
     /** Marks items as completed, except those whose claims were lost. */
     void acknowledged(List<Claim> requested, List<Claim> lost) {
         for (Claim claim : requested) {
-            InstanceQueue queue = queues.get(claim.line());
+            InstanceQueue queue = queues.get(claim.instanceNo());
             if (queue != null && !lost.contains(claim)) {
                 queue.inFlight().remove(ItemVersion.of(claim));
                 if (!queue.completed().add(ItemVersion.of(claim))) {
@@ -175,7 +175,7 @@ final class QueueChecker {
     /** Records that items were released or their leases extended. */
     void releasedOrExtended(List<Claim> requested, List<Claim> lost, Holding holding) {
         for (Claim claim : requested) {
-            InstanceQueue queue = queues.get(claim.line());
+            InstanceQueue queue = queues.get(claim.instanceNo());
             if (queue != null && !lost.contains(claim)) {
                 queue.inFlight().remove(ItemVersion.of(claim));
                 if (holding.inFlight()) {

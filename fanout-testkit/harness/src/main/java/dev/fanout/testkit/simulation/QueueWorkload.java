@@ -81,7 +81,7 @@ final class QueueWorkload {
                     .register(Child.QUEUE.name(), List.of(registration))
                     .isPresent()) {
                 long no = store.claims()
-                        .line(Child.QUEUE.name(), instance.tenant(), instance.id())
+                        .instanceQueue(Child.QUEUE.name(), instance.tenant(), instance.id())
                         .orElseThrow()
                         .no();
                 instances.put(no, instance);

@@ -88,8 +88,8 @@ final class RetryModel {
                 store.claims().dead(context.queueChecker().instances().keySet(), ALL);
         dead.forEach(item -> everDead.add(item.claim()));
         return dead.stream()
-                .map(item ->
-                        new Failure(List.of(item.claim().line(), item.claim().no()), item.cause(), item.diedAt(), true))
+                .map(item -> new Failure(
+                        List.of(item.claim().instanceNo(), item.claim().no()), item.cause(), item.diedAt(), true))
                 .toList();
     }
 
@@ -132,7 +132,7 @@ final class RetryModel {
         // An item that waits in its place uses up the schedule's intervals too.
         if (call.name().equals("countTransientFailure") && (int) result > 0) {
             Claim claim = call.argument(0);
-            retries.merge(List.of(claim.line(), claim.no()), 1, Integer::sum);
+            retries.merge(List.of(claim.instanceNo(), claim.no()), 1, Integer::sum);
         }
         return result instanceof Blocks blocks
                 ? Parts.proxy(Blocks.class, blocks, inner -> observeRequeues(inner, store))

@@ -62,7 +62,7 @@ record UnreliableCalls(Object target, Connection connection) implements Parts.In
     /** Further queries, whose names count as writes in other parts. */
     private static final Map<Class<?>, Set<String>> READS_OF_PART = Map.of(
             Claims.class,
-            Set.of("dead", "line", "lines", "statistics", "tenants"),
+            Set.of("dead", "instanceQueue", "nonEmptyInstanceQueues", "statistics", "tenants"),
             History.class,
             Set.of(
                     "ahead",

@@ -119,7 +119,7 @@ class IdleCostTest extends VirtualScene {
         time.pass(MINUTE);
 
         assertThat(count("contents")).isBetween(60, 120);
-        assertThat(calls).doesNotContain("line", "claim", "claimInBulk", "claimNext", "dead");
+        assertThat(calls).doesNotContain("instanceQueue", "claim", "claimInBulk", "claimNext", "dead");
     }
 
     @Test
@@ -165,8 +165,9 @@ class IdleCostTest extends VirtualScene {
             }
         }));
         Claims claims = Storage.of(connect()).claims();
-        List<Long> instance = List.of(
-                claims.line("jobs", EntityRef.DEFAULT_TENANT, "a").orElseThrow().no());
+        List<Long> instance = List.of(claims.instanceQueue("jobs", EntityRef.DEFAULT_TENANT, "a")
+                .orElseThrow()
+                .no());
         for (String cause : List.of("first", "second")) {
             append(api, "1");
             time.settle();

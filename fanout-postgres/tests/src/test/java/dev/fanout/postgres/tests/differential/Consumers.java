@@ -118,7 +118,7 @@ final class Consumers {
             Map<List<Long>, Long> versions = new HashMap<>();
             return lines.stream().anyMatch(name -> World.spec(name).policy() != Policy.FIFO)
                     || claims.stream().allMatch(claim -> {
-                        Long before = versions.put(List.of(claim.line(), claim.entityNo()), claim.version());
+                        Long before = versions.put(List.of(claim.instanceNo(), claim.entityNo()), claim.version());
                         return before == null || before < claim.version();
                     });
         }
@@ -135,7 +135,7 @@ final class Consumers {
     }
 
     private static String words(Claim claim, Side<?> side) {
-        return "\n    " + side.lines.name(claim.line()) + ": " + side.book.entity(claim.entityNo()) + " v"
+        return "\n    " + side.lines.name(claim.instanceNo()) + ": " + side.book.entity(claim.entityNo()) + " v"
                 + claim.version() + ", attempt " + claim.attempt();
     }
 
@@ -202,7 +202,7 @@ final class Consumers {
 
         @Override
         public <T> String on(Side<T> side) {
-            return side.store.claims().lines(World.QUEUE, 0, ALL).stream()
+            return side.store.claims().nonEmptyInstanceQueues(World.QUEUE, 0, ALL).stream()
                             .map(InstanceQueue::no)
                             .map(no -> "\n    something waits for " + side.lines.name(no))
                             .sorted()
@@ -213,7 +213,7 @@ final class Consumers {
 
         private static String line(String name, Side<?> side) {
             InstanceSpec spec = World.spec(name);
-            Optional<InstanceQueue> line = side.store.claims().line(World.QUEUE, spec.tenant(), spec.id());
+            Optional<InstanceQueue> line = side.store.claims().instanceQueue(World.QUEUE, spec.tenant(), spec.id());
             return line.map(one -> side.store.claims().dead(List.of(one.no()), ALL).stream()
                                     .map(dead -> words(dead.claim(), side) + " is dead: " + dead.cause())
                                     .sorted()

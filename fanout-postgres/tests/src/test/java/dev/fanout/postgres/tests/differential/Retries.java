@@ -67,7 +67,7 @@ final class Retries {
             InstanceSpec spec = World.spec(name);
             side.store
                     .claims()
-                    .line(World.QUEUE, spec.tenant(), spec.id())
+                    .instanceQueue(World.QUEUE, spec.tenant(), spec.id())
                     .ifPresent(line -> retries.markFailing(List.of(line.no()), fails));
             return failing(retries);
         }

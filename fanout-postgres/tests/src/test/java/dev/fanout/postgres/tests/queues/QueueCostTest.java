@@ -109,7 +109,7 @@ class QueueCostTest extends CostFixture {
             for (Queue.Item item : failed) {
                 Storage.of(PostgresStore.of(node.pool))
                         .claims()
-                        .line("jobs0", item.tenant(), item.instance())
+                        .instanceQueue("jobs0", item.tenant(), item.instance())
                         .ifPresent(line -> retries.markFailing(List.of(line.no()), true));
             }
             for (int i = -EVENTS; i < EVENTS; i++) {

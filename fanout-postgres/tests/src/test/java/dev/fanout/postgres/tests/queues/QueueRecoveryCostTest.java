@@ -80,8 +80,8 @@ class QueueRecoveryCostTest extends CostFixture {
             costs.put("retry now", node.buffers(1, items, i -> queue.retryNow("i0")));
             costs.put("drain retried", node.buffers(12, 8, i -> drainEight(queue)));
             Claims claims = Storage.of(node.store).claims();
-            List<Long> instance =
-                    List.of(claims.line("jobs0", "default", "i0").orElseThrow().no());
+            List<Long> instance = List.of(
+                    claims.instanceQueue("jobs0", "default", "i0").orElseThrow().no());
             costs.put("first attempts beside due retries", node.buffers(12, 8, i -> {
                 List<Claims.Claim> claimed = claims.claim(
                                 instance, 8, Duration.ofMinutes(1), 10, Claims.ClaimKind.FIRST, null)

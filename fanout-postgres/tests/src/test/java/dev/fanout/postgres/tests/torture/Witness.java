@@ -71,11 +71,11 @@ final class Witness {
                 return call.<Claims.Holding>argument(1).inFlight()
                         ? call.proceed()
                         : settled(call.argument(0), Fate.GIVING_BACK, Fate.GIVEN_BACK, call::proceed);
-            case "line":
+            case "instanceQueue":
                 Optional<InstanceQueue> found = call.proceed();
                 seen(found.stream().toList());
                 return found;
-            case "lines":
+            case "nonEmptyInstanceQueues":
                 return seen(call.proceed());
             case "claim", "claimInBulk":
                 Object result = call.proceed();
@@ -98,7 +98,7 @@ final class Witness {
     private void handed(List<Claim> got, long asked) {
         List<LogRecord> events = got.isEmpty() ? List.of() : store.claims().events(got);
         for (Claim claim : got) {
-            InstanceQueue line = lines.get(claim.line());
+            InstanceQueue line = lines.get(claim.instanceNo());
             events.stream()
                     .filter(one ->
                             one.entityNo() == claim.entityNo() && one.event().version() == claim.version())

@@ -369,14 +369,14 @@ enum BrokenEngine {
     RETRIES_TAKE_ALL_THREADS(
             "retries have priority on every thread",
             "dev.fanout.internal.failure.CallBudget",
-            "runningRetries < reserved && !resting",
-            "!resting",
+            "runningRetries < reserved && !coolingDown",
+            "!coolingDown",
             "ISOLATION"),
 
     RETRIES_NEVER_REST(
             "retries have priority on the only thread",
             "dev.fanout.internal.failure.CallBudget",
-            "&& !resting)",
+            "&& !coolingDown)",
             ")",
             "ISOLATION"),
 
@@ -390,7 +390,7 @@ enum BrokenEngine {
     NO_SLOW_START(
             "retries that succeed stay on a quarter of the threads",
             "dev.fanout.internal.failure.CallBudget",
-            "credit + 2 * entities",
+            "retryTokens + 2 * entities",
             "0",
             "RECOVERY"),
 
@@ -443,7 +443,7 @@ enum BrokenEngine {
     ITEM_RECOVERY_IGNORED(
             "a consumer's items wait for their schedule although their target is back",
             "dev.fanout.internal.consumer.RetryClaimer",
-            "earlyCredit + 2",
+            "earlyRetryTokens + 2",
             "0",
             "RECOVERY"),
     DEFERRAL_RESTS_INSTANCE(

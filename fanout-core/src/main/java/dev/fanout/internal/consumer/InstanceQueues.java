@@ -5,11 +5,11 @@ import dev.fanout.internal.store.Claims.InstanceQueue;
 import java.util.List;
 
 /** Converts instance queues to the numbers by which the store addresses them. */
-final class Lines {
+final class InstanceQueues {
 
-    private Lines() {}
+    private InstanceQueues() {}
 
-    static List<Long> numbers(List<InstanceQueue> lines) {
-        return lines.stream().map(InstanceQueue::no).toList();
+    static List<Long> numbers(List<InstanceQueue> instanceQueues) {
+        return instanceQueues.stream().map(InstanceQueue::no).toList();
     }
 }
