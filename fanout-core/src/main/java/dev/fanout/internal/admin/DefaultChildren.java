@@ -26,6 +26,7 @@ import dev.fanout.internal.store.Layout;
 import dev.fanout.internal.store.Layout.Attachment;
 import dev.fanout.internal.store.Parked;
 import dev.fanout.internal.store.Parked.Action;
+import dev.fanout.internal.store.Parked.Selection;
 import dev.fanout.internal.store.ParkedCause;
 import dev.fanout.internal.topology.ChildValidator;
 import dev.fanout.internal.topology.DeclarationMapper;
@@ -180,7 +181,7 @@ public final class DefaultChildren<T> implements Children<T>, ParkedOperations {
     @Override
     public List<ParkedEntity> parked(String child, int limit) {
         checkLimit(limit, "parked entities");
-        return engine.store().parked().list(attached(child), limit);
+        return ParkedPages.oldest(engine.store().parked(), attached(child), limit, true);
     }
 
     @Override
@@ -193,8 +194,8 @@ public final class DefaultChildren<T> implements Children<T>, ParkedOperations {
     public ParkedPage parkedPage(String child, @Nullable String cause, String from, int limit) {
         Objects.requireNonNull(from, "from");
         checkLimit(limit, "parked entities");
-        Optional<String> key = Optional.ofNullable(cause).map(Causes::checkKey);
-        return ParkedPages.read(engine.store().parked(), attached(child), key, from, limit);
+        Selection group = Selection.ofCause(cause == null ? null : Causes.checkKey(cause));
+        return ParkedPages.read(engine.store().parked(), attached(child), group, from, limit);
     }
 
     @Override
@@ -243,24 +244,24 @@ public final class DefaultChildren<T> implements Children<T>, ParkedOperations {
         Layout layout = engine.store().leases().survey().layout();
         int partition = layout.stream(attachment.stream()).orElseThrow().partition(entity, layout.reading(attachment));
         // MUST come first: the retry may park the entity, and a requeue would then use up another attempt.
-        engine.store().parked().request(attachment, Optional.of(entity), Action.REQUEUE);
+        engine.store().parked().request(attachment, Selection.of(entity), Action.REQUEUE);
         engine.store().eventDiscards().request(attachment, partition, entity, EventDiscards.RETRY);
         engine.changed();
     }
 
     @Override
     public long requeue(String child) {
-        return request(child, Optional.empty(), Action.REQUEUE);
+        return request(child, Selection.ALL, Action.REQUEUE);
     }
 
     @Override
     public boolean requeue(String child, EntityRef entity) {
-        return request(child, Optional.of(Objects.requireNonNull(entity, "entity")), Action.REQUEUE) > 0;
+        return request(child, Selection.of(Objects.requireNonNull(entity, "entity")), Action.REQUEUE) > 0;
     }
 
     @Override
     public boolean discard(String child, EntityRef entity) {
-        return request(child, Optional.of(Objects.requireNonNull(entity, "entity")), Action.DISCARD) > 0;
+        return request(child, Selection.of(Objects.requireNonNull(entity, "entity")), Action.DISCARD) > 0;
     }
 
     @Override
@@ -275,17 +276,12 @@ public final class DefaultChildren<T> implements Children<T>, ParkedOperations {
 
     @Override
     public long discard(String child) {
-        return request(child, Optional.empty(), Action.DISCARD);
+        return request(child, Selection.ALL, Action.DISCARD);
     }
 
     @Override
     public long requeueByCause(String child, String cause) {
-        return requestByCause(child, Causes.checkKey(cause), Action.REQUEUE);
-    }
-
-    @Override
-    public long discardByCause(String child, String cause) {
-        return requestByCause(child, Causes.checkKey(cause), Action.DISCARD);
+        return request(child, Selection.ofCause(Causes.checkKey(cause)), Action.REQUEUE);
     }
 
     @Override
@@ -297,9 +293,8 @@ public final class DefaultChildren<T> implements Children<T>, ParkedOperations {
         }
         checkSearchText(id, "id");
         checkSearchText(cause, "cause");
-        Attachment attachment = attached(child);
         return ParkedPages.read(
-                from, limit, (after, size) -> selections().search(attachment, tenant, id, cause, after, size));
+                selections(), attached(child), new Selection(null, null, tenant, id, cause), from, limit);
     }
 
     private static void checkSearchText(String text, String name) {
@@ -341,14 +336,8 @@ public final class DefaultChildren<T> implements Children<T>, ParkedOperations {
         return engine.store().parked();
     }
 
-    private long requestByCause(String child, String key, Action wish) {
-        long entities = engine.store().parked().requestByCause(attached(child), key, wish);
-        engine.changed();
-        return entities;
-    }
-
-    private long request(String child, Optional<EntityRef> entity, Action wish) {
-        long entities = engine.store().parked().request(attached(child), entity, wish);
+    private long request(String child, Selection selection, Action wish) {
+        long entities = engine.store().parked().request(attached(child), selection, wish);
         engine.changed();
         return entities;
     }

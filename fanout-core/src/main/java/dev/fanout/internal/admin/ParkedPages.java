@@ -6,11 +6,11 @@ import dev.fanout.internal.bridge.ParkedOperations.ParkedPage;
 import dev.fanout.internal.store.Layout.Attachment;
 import dev.fanout.internal.store.Parked;
 import dev.fanout.internal.store.Parked.Position;
+import dev.fanout.internal.store.Parked.Selection;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.BiFunction;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -22,15 +22,18 @@ final class ParkedPages {
 
     private ParkedPages() {}
 
-    static ParkedPage read(Parked parked, Attachment attachment, Optional<String> cause, String from, int limit) {
-        return read(from, limit, (after, size) -> parked.page(attachment, cause, after, size));
+    /** Lists the entities that have been parked longest. */
+    static List<ParkedEntity> oldest(Parked parked, Attachment attachment, int limit, boolean counted) {
+        return parked.search(attachment, Selection.ALL, Position.START, limit, counted).stream()
+                .map(Map.Entry::getValue)
+                .toList();
     }
 
-    static ParkedPage read(
-            String from, int limit, BiFunction<Position, Integer, List<Map.Entry<Position, ParkedEntity>>> query) {
+    static ParkedPage read(Parked parked, Attachment attachment, Selection selection, String from, int limit) {
         int size = Math.min(limit, Integer.MAX_VALUE - 1);
         // The extra entity shows whether another page follows.
-        List<Map.Entry<Position, ParkedEntity>> found = query.apply(parse(from), size + 1);
+        List<Map.Entry<Position, ParkedEntity>> found =
+                parked.search(attachment, selection, parse(from), size + 1, true);
         return new ParkedPage(
                 found.stream().limit(size).map(Map.Entry::getValue).toList(),
                 found.size() > size ? Optional.of(format(found.get(size - 1).getKey())) : Optional.empty());

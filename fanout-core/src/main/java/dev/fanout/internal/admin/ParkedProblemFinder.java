@@ -72,7 +72,7 @@ final class ParkedProblemFinder {
         String cause = "the causes are listed with the parked entities";
         boolean needsOperator = true;
         if (causeQueries++ < MAX_CAUSE_QUERIES) {
-            List<ParkedEntity> oldest = store.parked().list(child.attachment(), 1, false);
+            List<ParkedEntity> oldest = ParkedPages.oldest(store.parked(), child.attachment(), 1, false);
             if (!oldest.isEmpty()) {
                 cause = statusLine(oldest.getFirst().cause());
             } else {
@@ -122,10 +122,10 @@ final class ParkedProblemFinder {
      * or a fallback can release an entity within milliseconds, so the first count may lack it only because it had left.
      */
     private boolean staysParked(Attachment attachment) {
-        List<ParkedEntity> oldest = store.parked().list(attachment, 1, false);
+        List<ParkedEntity> oldest = ParkedPages.oldest(store.parked(), attachment, 1, false);
         waiting = null;
         return waitingForRetry(attachment) != null
-                || store.parked().list(attachment, 1, false).stream()
+                || ParkedPages.oldest(store.parked(), attachment, 1, false).stream()
                         .anyMatch(after -> oldest.stream()
                                 .anyMatch(before ->
                                         before.entity().equals(after.entity()) && before.version() == after.version()));

@@ -99,17 +99,6 @@ public interface ParkedOperations {
     long requeueByCause(String child, String cause);
 
     /**
-     * Requests that the parked events of the entities that are now in a group be discarded and counted.
-     *
-     * @param child the child's name
-     * @param cause the {@linkplain ParkedCause#key() key} of the group
-     * @return the number of entities
-     * @throws UnknownChildException if the child does not exist or is detached
-     * @throws IllegalArgumentException if the key is malformed
-     */
-    long discardByCause(String child, String cause);
-
-    /**
      * Searches a child's parked entities, and pages like {@link #parkedPage}. No character is a wildcard.
      *
      * @param child the child's name

@@ -15,6 +15,8 @@ import dev.fanout.internal.problem.ProblemKind;
 import dev.fanout.internal.store.Cursors.ParkedRecord;
 import dev.fanout.internal.store.Layout.Attachment;
 import dev.fanout.internal.store.LogRecord;
+import dev.fanout.internal.store.Parked.Position;
+import dev.fanout.internal.store.Parked.Selection;
 import dev.fanout.internal.store.RemedyTemplate;
 import dev.fanout.internal.store.Storage;
 import dev.fanout.internal.topology.EntityOrder;
@@ -227,8 +229,8 @@ public final class OrderMonitor {
         }
         EntityOrder kind = order.get();
         if (kind.joins(true)) {
-            store.parked()
-                    .list(attachment, MAX_ENTITIES)
+            store.parked().search(attachment, Selection.ALL, Position.START, MAX_ENTITIES, true).stream()
+                    .map(Map.Entry::getValue)
                     .forEach(one ->
                             behind.putIfAbsent(one.entity(), new Behind(one.entity(), -1, one.version(), -1, true)));
         } else if (kind == EntityOrder.GIVEN_UP) {

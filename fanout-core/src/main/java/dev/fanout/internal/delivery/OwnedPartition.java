@@ -9,9 +9,9 @@ import dev.fanout.internal.runtime.LeaseGuard;
 import dev.fanout.internal.store.Layout.Attachment;
 import dev.fanout.internal.store.Lease;
 import dev.fanout.internal.store.Parked.Action;
+import dev.fanout.internal.store.Parked.Selection;
 import dev.fanout.internal.store.Platform;
 import dev.fanout.internal.store.Storage;
-import java.util.Optional;
 
 /** One partition of a child under one lease, with the store and the limits that apply to it. Holds no delivery state. */
 public record OwnedPartition(
@@ -52,6 +52,6 @@ public record OwnedPartition(
 
     /** Stores a request to redeliver a parked entity. */
     public void requeue(EntityRef entity) {
-        storage().parked().request(attachment, Optional.of(entity), Action.REQUEUE);
+        storage().parked().request(attachment, Selection.of(entity), Action.REQUEUE);
     }
 }

@@ -6,8 +6,8 @@ import dev.fanout.internal.ownership.ManagedStore;
 import dev.fanout.internal.store.EmptiedSchemas;
 import dev.fanout.internal.store.Layout;
 import dev.fanout.internal.store.Parked.Action;
+import dev.fanout.internal.store.Parked.Selection;
 import dev.fanout.internal.store.Storage;
-import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
 
@@ -51,7 +51,7 @@ record ManagedChild(RebuildPlanner<?> planner, String name) implements ManagedSt
                 .survey()
                 .layout()
                 .attachment(name)
-                .ifPresent(child -> store.parked().request(child, Optional.empty(), Action.REQUEUE));
+                .ifPresent(child -> store.parked().request(child, Selection.ALL, Action.REQUEUE));
     }
 
     @Override

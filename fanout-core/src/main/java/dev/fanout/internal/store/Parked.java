@@ -95,35 +95,33 @@ public interface Parked {
     long count(Layout.Attachment attachment, int partition, long from, long to);
 
     /**
-     * Stores a request for the partitions' owners to execute, and notifies the nodes.
+     * Selects the parked entities that meet all of its conditions. An empty text matches all.
      *
-     * @param attachment the child's attachment
-     * @param entity the entity; empty for all parked entities
-     * @param wish the requested action
-     * @return the number of entities affected
+     * @param entity the entity; null for all
+     * @param causeKey the key of a {@linkplain #causes group}; null for all
+     * @param idPart a substring of the id, ignoring case
+     * @param causePart a substring of the cause, ignoring case
      */
-    long request(Layout.Attachment attachment, Optional<EntityRef> entity, Action wish);
+    record Selection(
+            @Nullable EntityRef entity, @Nullable String causeKey, String tenant, String idPart, String causePart) {
 
-    /**
-     * Lists parked entities.
-     *
-     * @param attachment the child's attachment
-     * @param limit the maximum number of entities
-     * @return the entities, longest parked first
-     */
-    default List<ParkedEntity> list(Layout.Attachment attachment, int limit) {
-        return list(attachment, limit, true);
+        public static final Selection ALL = ofCause(null);
+
+        public static Selection of(@Nullable EntityRef entity) {
+            return new Selection(entity, null, "", "", "");
+        }
+
+        public static Selection ofCause(@Nullable String key) {
+            return new Selection(null, key, "", "", "");
+        }
     }
 
     /**
-     * Lists parked entities. Counting their events reads each event, which is too slow for a status.
+     * Stores a request for the partitions' owners to execute, and notifies the nodes.
      *
-     * @param attachment the child's attachment
-     * @param limit the maximum number of entities
-     * @param counted false to return 0 as each entity's number of waiting events
-     * @return the entities, longest parked first
+     * @return the number of entities affected
      */
-    List<ParkedEntity> list(Layout.Attachment attachment, int limit, boolean counted);
+    long request(Attachment attachment, Selection selection, Action action);
 
     /**
      * A position in the order of parked entities: by parking time, then by entity number.
@@ -138,16 +136,14 @@ public interface Parked {
     }
 
     /**
-     * Lists the parked entities after a position.
+     * Lists the selected entities after a position.
      *
-     * @param attachment the child's attachment
-     * @param cause the key of a group; empty for all parked entities
-     * @param after the position to start after
-     * @param limit the maximum number of entities
-     * @return the entities with their positions, in ascending order
+     * @param counted false to return 0 as each entity's number of waiting events. Counting reads each event, which is too slow
+     *     for a status
+     * @return the entities with their positions, longest parked first
      */
-    List<Map.Entry<Position, ParkedEntity>> page(
-            Layout.Attachment attachment, Optional<String> cause, Position after, int limit);
+    List<Map.Entry<Position, ParkedEntity>> search(
+            Attachment attachment, Selection selection, Position after, int limit, boolean counted);
 
     /**
      * Looks up a parked entity.
@@ -166,16 +162,6 @@ public interface Parked {
      * @return the groups, largest first; groups of equal size are ordered by their first position
      */
     List<ParkedCause> causes(Layout.Attachment attachment, int limit);
-
-    /**
-     * Stores a request like {@link #request} for each entity of a group.
-     *
-     * @param attachment the child's attachment
-     * @param cause the key of the group
-     * @param wish the requested action
-     * @return the number of entities affected
-     */
-    long requestByCause(Layout.Attachment attachment, String cause, Action wish);
 
     // Retry schedules
 
@@ -298,10 +284,6 @@ public interface Parked {
 
     /** Reads the database's clock. */
     Instant now();
-
-    /** Pages like {@link #page}. An empty text matches all; the id and the cause match substrings, ignoring case. */
-    List<Map.Entry<Position, ParkedEntity>> search(
-            Attachment attachment, String tenant, String id, String cause, Position after, int limit);
 
     /**
      * Reads, in one snapshot and by entity number, the entities that were parked up to a time, each with its events up to

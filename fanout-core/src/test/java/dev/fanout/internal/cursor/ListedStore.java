@@ -201,7 +201,7 @@ public final class ListedStore {
                                 args -> List.of(),
                                 "events",
                                 args -> List.of(),
-                                "list",
+                                "search",
                                 args -> List.of())),
                 StoreParts.part(
                         LogProbes.class, Map.of("containsAll", args -> log.records.containsAll((List<?>) args[1]))),

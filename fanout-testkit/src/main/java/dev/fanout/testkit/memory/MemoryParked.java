@@ -13,7 +13,6 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.LongSupplier;
@@ -81,13 +80,8 @@ final class MemoryParked implements Parked {
     }
 
     @Override
-    public long request(Layout.Attachment attachment, Optional<EntityRef> entity, Action action) {
-        return notifying(attachment, () -> submitRequest(attachment, entity, action));
-    }
-
-    @Override
-    public long requestByCause(Layout.Attachment attachment, String cause, Action action) {
-        return notifying(attachment, () -> database.parked.requestByCause(attachment, cause, action));
+    public long request(Layout.Attachment attachment, Selection selection, Action action) {
+        return notifying(attachment, () -> database.parked.request(attachment, selection, action, database.entities));
     }
 
     private long notifying(Layout.Attachment attachment, LongSupplier request) {
@@ -99,36 +93,6 @@ final class MemoryParked implements Parked {
             }
             return affected;
         });
-    }
-
-    private long submitRequest(Layout.Attachment attachment, Optional<EntityRef> entity, Action action) {
-        if (entity.isEmpty()) {
-            return database.parked.request(attachment, Optional.empty(), action);
-        }
-        return entity.flatMap(database.entities::row)
-                .map(row -> database.parked.request(attachment, Optional.of(row.no()), action))
-                .orElse(0L);
-    }
-
-    @Override
-    public List<ParkedEntity> list(Layout.Attachment attachment, int limit, boolean counted) {
-        return nodeConnection.read(() -> database.parked.list(attachment.no(), limit, database.entities)).stream()
-                .map(one -> new ParkedEntity(
-                        one.entity(),
-                        one.version(),
-                        one.event(),
-                        one.cause(),
-                        one.attempts(),
-                        one.parkedAt(),
-                        one.lastTriedAt(),
-                        counted ? one.waiting() : 0))
-                .toList();
-    }
-
-    @Override
-    public List<Map.Entry<Position, ParkedEntity>> page(
-            Layout.Attachment attachment, Optional<String> cause, Position after, int limit) {
-        return nodeConnection.read(() -> database.parked.page(attachment, cause, after, limit, database.entities));
     }
 
     @Override
@@ -150,18 +114,9 @@ final class MemoryParked implements Parked {
 
     @Override
     public List<Map.Entry<Position, ParkedEntity>> search(
-            Layout.Attachment attachment, String tenant, String id, String cause, Position after, int limit) {
-        return page(attachment, Optional.empty(), after, Integer.MAX_VALUE).stream()
-                .filter(row -> tenant.isEmpty()
-                        || tenant.equals(row.getValue().entity().tenant()))
-                .filter(row -> contains(row.getValue().entity().id(), id)
-                        && contains(row.getValue().cause(), cause))
-                .limit(limit)
-                .toList();
-    }
-
-    private static boolean contains(String text, String part) {
-        return text.toLowerCase(Locale.ROOT).contains(part.toLowerCase(Locale.ROOT));
+            Layout.Attachment attachment, Selection selection, Position after, int limit, boolean counted) {
+        return nodeConnection.read(
+                () -> database.parked.search(attachment, selection, after, limit, counted, database.entities));
     }
 
     @Override

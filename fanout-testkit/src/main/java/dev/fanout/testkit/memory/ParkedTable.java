@@ -21,6 +21,7 @@ import dev.fanout.internal.store.Parked.Position;
 import dev.fanout.internal.store.Parked.Request;
 import dev.fanout.internal.store.Parked.RetryState;
 import dev.fanout.internal.store.Parked.Selected;
+import dev.fanout.internal.store.Parked.Selection;
 import dev.fanout.internal.store.Parked.Waiting;
 import dev.fanout.internal.store.ParkedCause;
 import dev.fanout.testkit.internal.StoredWait;
@@ -31,6 +32,7 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
@@ -376,17 +378,35 @@ final class ParkedTable {
                 .count();
     }
 
-    /** Records a request for an entity, or for all entities, and returns the number affected. */
-    long request(Layout.Attachment attachment, Optional<Long> entity, Action action) {
-        return requestEach(
-                rows(attachment)
-                        .filter(row -> entity.isEmpty()
-                                || entity.get() == row.parkedKey().entity()),
-                action);
+    /** Records a request for each selected entity, and returns their number. */
+    long request(Layout.Attachment attachment, Selection selection, Action action, EntityTable stored) {
+        List<ParkedRow> selected = rows(attachment)
+                .filter(matching(selection, stored))
+                .sorted(Comparator.comparingLong(row -> row.parkedKey().entity()))
+                .toList();
+        for (ParkedRow row : selected) {
+            NavigableMap<Long, LogTable.LogRow> waiting = events(row.parkedKey());
+            long upTo = waiting.isEmpty() ? row.cause().version() : waiting.lastKey();
+            requestManually(row, action, upTo);
+        }
+        return selected.size();
     }
 
-    long requestByCause(Layout.Attachment attachment, String key, Action action) {
-        return requestEach(rows(attachment).filter(row -> row.causeKey().equals(key)), action);
+    private static Predicate<ParkedRow> matching(Selection selection, EntityTable stored) {
+        EntityRef only = selection.entity();
+        long onlyNo = only == null ? -1 : stored.row(only).map(row -> row.no()).orElse(-1L);
+        String key = selection.causeKey();
+        Predicate<EntityRef> named =
+                entity -> (selection.tenant().isEmpty() || selection.tenant().equals(entity.tenant()))
+                        && contains(entity.id(), selection.idPart());
+        return row -> (only == null || onlyNo == row.parkedKey().entity())
+                && (key == null || key.equals(row.causeKey()))
+                && contains(row.cause().cause(), selection.causePart())
+                && stored.name(row.parkedKey().entity()).stream().allMatch(named);
+    }
+
+    private static boolean contains(String text, String part) {
+        return part.isEmpty() || text.toLowerCase(Locale.ROOT).contains(part.toLowerCase(Locale.ROOT));
     }
 
     List<Selected> select(
@@ -656,18 +676,6 @@ final class ParkedTable {
         return scheduledRetries.getOrDefault(row.parkedKey(), 0);
     }
 
-    private long requestEach(Stream<ParkedRow> rows, Action action) {
-        List<ParkedRow> selected = rows.sorted(
-                        Comparator.comparingLong(row -> row.parkedKey().entity()))
-                .toList();
-        for (ParkedRow row : selected) {
-            NavigableMap<Long, LogTable.LogRow> waiting = events(row.parkedKey());
-            long upTo = waiting.isEmpty() ? row.cause().version() : waiting.lastKey();
-            requestManually(row, action, upTo);
-        }
-        return selected.size();
-    }
-
     private void requestManually(ParkedRow row, Action action, long upTo) {
         if (action == Action.REQUEUE) {
             Tally count = Objects.requireNonNull(counts.get(row.parkedKey()));
@@ -735,23 +743,28 @@ final class ParkedTable {
                 .sorted(Comparator.comparing(ParkedRow::parkedAt)
                         .thenComparingLong(row -> row.parkedKey().entity()))
                 .limit(limit)
-                .flatMap(row -> listed(row, stored).stream())
+                .flatMap(row -> listed(row, true, stored).stream())
                 .toList();
     }
 
-    List<Map.Entry<Position, ParkedEntity>> page(
-            Layout.Attachment attachment, Optional<String> key, Position after, int limit, EntityTable stored) {
+    List<Map.Entry<Position, ParkedEntity>> search(
+            Layout.Attachment attachment,
+            Selection selection,
+            Position after,
+            int limit,
+            boolean counted,
+            EntityTable stored) {
         return oldestFirst(attachment)
                 .filter(row -> OLDEST_FIRST.compare(row.position(), after) > 0)
-                .filter(row -> key.isEmpty() || key.get().equals(row.causeKey()))
+                .filter(matching(selection, stored))
                 .limit(limit)
-                .flatMap(row -> listed(row, stored).map(entity -> Map.entry(row.position(), entity)).stream())
+                .flatMap(row -> listed(row, counted, stored).map(entity -> Map.entry(row.position(), entity)).stream())
                 .toList();
     }
 
     Optional<ParkedEntity> find(Layout.Attachment attachment, long entity, EntityTable stored) {
         return Optional.ofNullable(entities.get(new ParkedKey(attachment.no(), entity)))
-                .flatMap(row -> listed(row, stored));
+                .flatMap(row -> listed(row, true, stored));
     }
 
     List<ParkedCause> causes(Layout.Attachment attachment, int limit) {
@@ -775,7 +788,7 @@ final class ParkedTable {
         return rows(attachment).sorted(Comparator.comparing(ParkedRow::position, OLDEST_FIRST));
     }
 
-    private Optional<ParkedEntity> listed(ParkedRow row, EntityTable stored) {
+    private Optional<ParkedEntity> listed(ParkedRow row, boolean counted, EntityTable stored) {
         Blocked cause = row.cause();
         return stored.name(cause.entityNo())
                 .map(entity -> new ParkedEntity(
@@ -788,7 +801,7 @@ final class ParkedTable {
                         row.attempts(),
                         row.parkedAt(),
                         row.lastTriedAt(),
-                        events(row.parkedKey()).size()));
+                        counted ? events(row.parkedKey()).size() : 0));
     }
 
     private Stream<ParkedRow> rows(Layout.Attachment attachment) {

@@ -141,17 +141,13 @@ public final class PostgresParked implements Parked {
     }
 
     @Override
-    public long request(Attachment attachment, Optional<EntityRef> entity, Action action) {
-        return submit(attachment, entity.orElse(null), null, action);
-    }
-
-    @Override
-    public long requestByCause(Attachment attachment, String cause, Action action) {
-        return submit(attachment, null, cause, action);
-    }
-
-    private long submit(Attachment attachment, @Nullable EntityRef entity, @Nullable String cause, Action action) {
-        return submit(connection -> storeRequest(connection, attachment, entity, cause, action));
+    public long request(Attachment attachment, Selection selection, Action action) {
+        return submit(connection -> {
+            try (NamedStatement call = statements.prepare(connection, "cursor/request-parked-action")) {
+                bind(call, attachment, selection).set("action", action.name());
+                return call.results().number();
+            }
+        });
     }
 
     @FunctionalInterface
@@ -172,23 +168,19 @@ public final class PostgresParked implements Parked {
         });
     }
 
-    private long storeRequest(
-            Connection connection,
-            Attachment attachment,
-            @Nullable EntityRef entity,
-            @Nullable String cause,
-            Action action)
+    /** Sets the parameters of parked-selection.sql. */
+    private static Parameters bind(NamedStatement call, Attachment attachment, Selection selection)
             throws SQLException {
-        try (NamedStatement call = statements.prepare(connection, "cursor/request-parked-action")) {
-            call.set("tenant", entity == null ? null : entity.tenant())
-                    .set("type", entity == null ? null : entity.type())
-                    .set("id", entity == null ? null : entity.id())
-                    .set("attachment", attachment.no())
-                    .set("all_entities", entity == null)
-                    .set("cause_key", cause)
-                    .set("action", action.name());
-            return call.results().number();
-        }
+        EntityRef entity = selection.entity();
+        return call.set("attachment", attachment.no())
+                .set("all_entities", entity == null)
+                .set("tenant", entity == null ? null : entity.tenant())
+                .set("type", entity == null ? null : entity.type())
+                .set("id", entity == null ? null : entity.id())
+                .set("cause_key", selection.causeKey())
+                .set("only_tenant", selection.tenant())
+                .set("id_part", selection.idPart())
+                .setCause("cause_part", selection.causePart());
     }
 
     @Override
@@ -256,17 +248,16 @@ public final class PostgresParked implements Parked {
 
     @Override
     public List<Map.Entry<Position, ParkedEntity>> search(
-            Attachment attachment, String tenant, String id, String cause, Position after, int limit) {
-        return connectionRunner.autocommit("searching parked entities", connection -> {
-            try (NamedStatement call = statements.prepare(connection, "cursor/search-parked")) {
-                call.set("tenant", tenant)
-                        .set("id_part", id)
-                        .setCause("cause_part", cause)
-                        .set("attachment", attachment.no())
+            Attachment attachment, Selection selection, Position after, int limit, boolean counted) {
+        boolean byText = !(selection.tenant() + selection.idPart() + selection.causePart()).isEmpty();
+        return connectionRunner.autocommit((byText ? "searching" : "listing") + " parked entities", connection -> {
+            try (NamedStatement call = statements.prepare(connection, "jdbc/plan-by-index", "cursor/search-parked")) {
+                bind(call, attachment, selection)
                         .set("after_parked_at", after.parkedAt().toString())
                         .set("after_entity", after.entityNo())
-                        .set("limit", limit);
-                return call.results().all(PostgresParked::positioned);
+                        .set("limit", limit)
+                        .set("counted", counted);
+                return call.results().skip(1).all(PostgresParked::positioned);
             }
         });
     }
@@ -438,31 +429,6 @@ public final class PostgresParked implements Parked {
             call.add(storeContext.channelNames(connection).requests());
             call.execute();
         }
-    }
-
-    @Override
-    public List<ParkedEntity> list(Attachment attachment, int limit, boolean counted) {
-        return connectionRunner.autocommit("listing parked entities", connection -> {
-            try (NamedStatement call = statements.prepare(connection, "jdbc/plan-by-index", "cursor/list-parked")) {
-                call.add(counted).add(attachment.no()).add(limit);
-                return call.results().skip(1).all(PostgresParked::entity);
-            }
-        });
-    }
-
-    @Override
-    public List<Map.Entry<Position, ParkedEntity>> page(
-            Attachment attachment, Optional<String> cause, Position after, int limit) {
-        return connectionRunner.autocommit("listing parked entities", connection -> {
-            try (NamedStatement call = statements.prepare(connection, "jdbc/plan-by-index", "cursor/page-parked")) {
-                call.set("attachment", attachment.no())
-                        .set("cause_key", cause.orElse(null))
-                        .set("after_parked_at", after.parkedAt().toString())
-                        .set("after_entity", after.entityNo())
-                        .set("limit", limit);
-                return call.results().skip(1).all(PostgresParked::positioned);
-            }
-        });
     }
 
     @Override

@@ -1,4 +1,4 @@
--- Reads one parked entity of a child. The columns are those of list-parked.sql.
+-- Reads one parked entity of a child. The columns are those of search-parked.sql, without the last.
 -- Parameters: 1 attachment · 2 tenant · 3 type · 4 id
 -- Reads: entity, parked_entity and event by their keys; parked_event, a range of the primary key · Locks: nothing
 select t.tenant, t.type, t.id, b.version, e.id, b.cause, b.attempts,

@@ -1,16 +1,15 @@
--- Requests a requeue or a discard of one parked entity of a child, of a group, or of all. A later request replaces an earlier one.
+-- Requests a requeue or a discard of the selected parked entities of a child. A later request replaces an earlier one.
 -- A requeue starts the entity's retries afresh.
 -- While a limit of attempts is not used up, the next pause follows the event's count instead.
 -- Reads: entity by its unique key, parked_event by one backward probe of the primary key per entity · Writes: parked_entity, rebuild
 -- Locks: those rows, in the order of their entities as in park-entities.sql: no deadlock with an owner that parks several
 -- Returns how many entities it concerns.
 with matching as materialized (
-    select b.attachment, b.entity_no
-      from (select (select t.no from ${schema}.entity t where t.tenant = :tenant and t.type = :type and t.id = :id) as no) one
-      join ${schema}.parked_entity b on b.attachment = :attachment and (:all_entities or b.entity_no = one.no)
-     where (:cause_key::text is null or pg_catalog.to_hex(${include:cause-key b}) = :cause_key)
-     order by b.entity_no
-       for update of b
+    select o.attachment, o.entity_no
+      from ${schema}.parked_entity o
+     where ${include:parked-selection}
+     order by o.entity_no
+       for update of o
 ), requested as (
     update ${schema}.parked_entity b
        set wish = :action, asks = b.asks + 1, asked_at = pg_catalog.clock_timestamp(),

@@ -1,6 +1,6 @@
 -- Lists the entities that are parked for an instance, those parked longest first.
 -- Parameters: 1 queue name · 2 tenant · 3 id · 4 limit
--- Returns the columns of list-parked.sql.
+-- Returns the columns of search-parked.sql, without the last.
 -- Reads: queue, queue_instance by queue_instance_id; queue_block, queue_undecided, entity and event by their keys · Locks: nothing
 select t.tenant, t.type, t.id, w.version, e.id, b.cause, b.attempts, b.micros, b.micros, w.waiting
   from (select o.*, (date_part('epoch', o.tried_at) * 1000000)::bigint as micros

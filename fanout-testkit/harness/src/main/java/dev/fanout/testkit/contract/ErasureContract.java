@@ -355,7 +355,7 @@ abstract class ErasureContract<T> extends QueueFixture<T> {
                 .containsExactlyInAnyOrder(Erasures.CAUSE, "mail");
         assertThat(clear.getAsLong()).isEqualTo(2);
 
-        assertThat(store.parked().list(child("search"), 10))
+        assertThat(oldestParked(child("search"), 10))
                 .extracting(ParkedEntity::cause)
                 .containsExactlyInAnyOrder(Erasures.CAUSE, "mail");
         assertThat(store.parked().requests(child("search"), 0, 10))

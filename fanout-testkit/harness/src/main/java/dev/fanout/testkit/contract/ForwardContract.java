@@ -152,7 +152,7 @@ abstract class ForwardContract<T> extends StoreFixture<T> {
         store.cursors().advance(checkpoint(1, freed, List.of(forward(gone, route(audit())))));
         placed(new PollBuilder(lane));
         assertThat(read(audit())).extracting(LogRecord::event).containsExactly(gone.event());
-        assertThat(store.parked().list(child("search"), 10)).isEmpty();
+        assertThat(oldestParked(child("search"), 10)).isEmpty();
     }
 
     /** Returns a record at a log position that no longer exists. */

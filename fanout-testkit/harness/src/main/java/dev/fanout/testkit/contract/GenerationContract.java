@@ -24,6 +24,7 @@ import dev.fanout.internal.store.Layout.Rebuilding;
 import dev.fanout.internal.store.Lease;
 import dev.fanout.internal.store.LogRecord;
 import dev.fanout.internal.store.Parked.Action;
+import dev.fanout.internal.store.Parked.Selection;
 import dev.fanout.internal.store.RemedyTemplate;
 import java.time.Duration;
 import java.util.List;
@@ -123,7 +124,7 @@ abstract class GenerationContract<T> extends RebuildFixture<T> {
         assertThat(latest().cause().orElseThrow()).contains("has parked").endsWith("first failure: no");
         assertThat(problems()).containsExactly("switch_blocked search");
 
-        store.parked().request(generation, Optional.empty(), Action.DISCARD);
+        store.parked().request(generation, Selection.ALL, Action.DISCARD);
         assertThat(history.proceed(lease, running(), State.FILLING)).isFalse();
         assertThat(latest().cause().orElseThrow()).contains("has discarded");
 

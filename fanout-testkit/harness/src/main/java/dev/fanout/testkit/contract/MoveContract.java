@@ -117,7 +117,7 @@ abstract class MoveContract<T> extends RebuildFixture<T> {
         store.inclusions().rewindMoved(next, moved, 0);
 
         assertThat(cursor("search")).isEqualTo(new Cursor(2, 3, new Counts(3, 0, 0, 0, 0, 0, 0)));
-        assertThat(store.parked().list(moved, 10)).hasSize(1);
+        assertThat(oldestParked(moved, 10)).hasSize(1);
         store.cursors().advance(checkpoint(next, moved, 2, Counts.NONE));
         store.inclusions().rewindMoved(next, moved, 0);
         assertThat(cursor("search").position()).isEqualTo(5);

@@ -21,6 +21,7 @@ import dev.fanout.internal.store.LogRecord;
 import dev.fanout.internal.store.Parked.Action;
 import dev.fanout.internal.store.Parked.Position;
 import dev.fanout.internal.store.Parked.Request;
+import dev.fanout.internal.store.Parked.Selection;
 import dev.fanout.internal.store.ParkedCause;
 import dev.fanout.internal.store.StaleStateException;
 import dev.fanout.internal.store.Storage;
@@ -215,19 +216,20 @@ abstract class ParkedContract<T> extends StoreFixture<T> {
     void parked_entities_are_listed_oldest_first_with_their_event_and_backlog() {
         checkpoint(Map.of(), new Parking(List.of(blocked(b, 1)), List.of(parkedEvent(1)), List.of()));
         checkpoint(Map.of(), new Parking(List.of(blocked(a, 1)), List.of(parkedEvent(0), parkedEvent(2)), List.of()));
-        List<ParkedEntity> listed = store.parked().list(child("search"), 10);
+        List<ParkedEntity> listed = oldestParked(child("search"), 10);
         assertThat(listed)
                 .extracting(ParkedEntity::entity)
                 .containsExactly(AppendBuilder.asset("b"), AppendBuilder.asset("a"));
         assertThat(listed.get(1).event()).isEqualTo(records.get(0).event().id());
         assertThat(listed.get(1).waiting()).isEqualTo(2);
         assertThat(listed.get(1).attempts()).isEqualTo(3);
-        assertThat(store.parked().list(child("search"), 10, false))
+        assertThat(store.parked().search(child("search"), Selection.ALL, Position.START, 10, false))
+                .map(Map.Entry::getValue)
                 .usingRecursiveFieldByFieldElementComparatorIgnoringFields("waiting")
                 .containsExactlyElementsOf(listed)
                 .allMatch(entity -> entity.waiting() == 0);
-        assertThat(store.parked().list(child("search"), 1)).hasSize(1);
-        assertThat(store.parked().list(child("table"), 10)).isEmpty();
+        assertThat(oldestParked(child("search"), 1)).hasSize(1);
+        assertThat(oldestParked(child("table"), 10)).isEmpty();
     }
 
     @Test
@@ -261,7 +263,7 @@ abstract class ParkedContract<T> extends StoreFixture<T> {
     @Test
     void a_request_for_all_entities_is_reported_for_each() {
         parkAll();
-        long requested = store.parked().request(child("search"), Optional.empty(), Action.DISCARD);
+        long requested = store.parked().request(child("search"), Selection.ALL, Action.DISCARD);
         assertThat(requested).isEqualTo(2);
         assertThat(requests()).extracting(Request::entityNo).containsExactlyInAnyOrder(a, b);
         assertThat(store.parked().requests(child("search"), 0, 1)).hasSize(1);
@@ -284,7 +286,7 @@ abstract class ParkedContract<T> extends StoreFixture<T> {
     void a_request_for_an_entity_that_is_not_parked_does_nothing() {
         assertThat(request("a", Action.REQUEUE)).isZero();
         assertThat(request("unknown", Action.REQUEUE)).isZero();
-        assertThat(store.parked().request(child("search"), Optional.empty(), Action.REQUEUE))
+        assertThat(store.parked().request(child("search"), Selection.ALL, Action.REQUEUE))
                 .isZero();
         assertThat(requests()).isEmpty();
     }
@@ -369,7 +371,7 @@ abstract class ParkedContract<T> extends StoreFixture<T> {
     private void assertNothingParked() {
         assertThat(store.cursors().gates(child("search"), List.of(a))).isEmpty();
         assertThat(events(a, 10, 1_000)).isEmpty();
-        assertThat(store.parked().list(child("search"), 10)).isEmpty();
+        assertThat(oldestParked(child("search"), 10)).isEmpty();
     }
 
     @Test
@@ -512,17 +514,32 @@ abstract class ParkedContract<T> extends StoreFixture<T> {
         assertThat(page(Optional.of(key), Position.START, 10))
                 .extracting(Map.Entry::getValue)
                 .containsExactly(listed(1));
-        assertThat(store.parked().requestByCause(child("search"), "0", Action.DISCARD))
+        assertThat(store.parked().request(child("search"), Selection.ofCause("0"), Action.DISCARD))
                 .isZero();
-        assertThat(store.parked().requestByCause(child("table"), key, Action.DISCARD))
+        assertThat(store.parked().request(child("table"), Selection.ofCause(key), Action.DISCARD))
                 .isZero();
-        assertThat(store.parked().requestByCause(child("search"), key, Action.DISCARD))
+        assertThat(store.parked().request(child("search"), Selection.ofCause(key), Action.DISCARD))
                 .isEqualTo(1);
         assertThat(requests()).containsExactly(new Request(b, AppendBuilder.asset("b"), Action.DISCARD, 1, 1));
     }
 
+    @Test
+    void a_search_and_a_request_cover_the_entities_that_meet_all_conditions() {
+        parkWith("too large", "malformed");
+        Selection onlyB = new Selection(
+                AppendBuilder.asset("b"), null, AppendBuilder.asset("b").tenant(), "B", "FORM");
+
+        assertThat(store.parked().search(child("search"), onlyB, Position.START, 10, true))
+                .map(Map.Entry::getValue)
+                .containsExactly(listed(1));
+        assertThat(store.parked().request(child("search"), new Selection(null, null, "", "a", "form"), Action.DISCARD))
+                .isZero();
+        assertThat(store.parked().request(child("search"), onlyB, Action.DISCARD))
+                .isEqualTo(1);
+    }
+
     private List<Map.Entry<Position, ParkedEntity>> page(Optional<String> cause, Position after, int limit) {
-        return store.parked().page(child("search"), cause, after, limit);
+        return store.parked().search(child("search"), Selection.ofCause(cause.orElse(null)), after, limit, true);
     }
 
     private List<ParkedCause> causes(int limit) {
@@ -572,7 +589,7 @@ abstract class ParkedContract<T> extends StoreFixture<T> {
     }
 
     private long request(String id, Action action) {
-        return store.parked().request(child("search"), Optional.of(AppendBuilder.asset(id)), action);
+        return store.parked().request(child("search"), Selection.of(AppendBuilder.asset(id)), action);
     }
 
     private List<Request> requests() {
@@ -585,7 +602,7 @@ abstract class ParkedContract<T> extends StoreFixture<T> {
 
     /** Sorts by entity id, because several entities may be parked at the same instant. */
     private ParkedEntity listed(int n) {
-        return store.parked().list(child("search"), 10).stream()
+        return oldestParked(child("search"), 10).stream()
                 .sorted((one, other) ->
                         one.entity().id().compareTo(other.entity().id()))
                 .toList()

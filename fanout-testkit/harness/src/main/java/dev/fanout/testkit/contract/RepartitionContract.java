@@ -27,6 +27,7 @@ import dev.fanout.internal.store.Lease;
 import dev.fanout.internal.store.LogRecord;
 import dev.fanout.internal.store.Outbox.Placed;
 import dev.fanout.internal.store.Parked.Action;
+import dev.fanout.internal.store.Parked.Selection;
 import dev.fanout.internal.store.Queues.Behind;
 import dev.fanout.internal.store.Queues.Enqueued;
 import dev.fanout.internal.store.Queues.Registration;
@@ -218,7 +219,7 @@ abstract class RepartitionContract<T> extends QueueFixture<T> {
 
         assertThat(repartitioning.pass(child("search"), 0)).isTrue();
 
-        store.parked().request(child("search"), Optional.empty(), Action.REQUEUE);
+        store.parked().request(child("search"), Selection.ALL, Action.REQUEUE);
         assertThat(store.parked().requests(child("search"), 0, 9)).isEmpty();
         assertThat(store.parked().requests(child("search"), partitionOf("c"), 9))
                 .hasSize(1);
@@ -231,7 +232,7 @@ abstract class RepartitionContract<T> extends QueueFixture<T> {
     void a_pending_requeue_holds_the_child_at_its_barrier() {
         parkLastRecord();
         repartitioning.repartition("assets", 8);
-        store.parked().request(child("search"), Optional.empty(), Action.REQUEUE);
+        store.parked().request(child("search"), Selection.ALL, Action.REQUEUE);
 
         assertThat(repartitioning.pass(child("search"), 0)).isFalse();
     }
@@ -242,7 +243,7 @@ abstract class RepartitionContract<T> extends QueueFixture<T> {
         Attachment search = child("search");
         Lease former = take("child/search/0");
         Lease owner = take("child/search/0");
-        store.parked().request(search, Optional.empty(), Action.REQUEUE);
+        store.parked().request(search, Selection.ALL, Action.REQUEUE);
         assertThat(repartitioning.handOverParked(owner, search, 0, 0, Set.of())).isFalse();
         repartitioning.repartition("assets", 8);
 

@@ -38,6 +38,7 @@ import dev.fanout.internal.store.Parked.InstanceEntity;
 import dev.fanout.internal.store.Parked.Position;
 import dev.fanout.internal.store.Parked.RetryState;
 import dev.fanout.internal.store.Parked.Selected;
+import dev.fanout.internal.store.Parked.Selection;
 import dev.fanout.internal.store.Parked.Waiting;
 import dev.fanout.internal.store.Queues.Enqueued;
 import dev.fanout.internal.store.Queues.Item;
@@ -90,7 +91,7 @@ abstract class RetryContract<T> extends QueueFixture<T> {
 
         assertThat(attempts("a")).contains(new EventAttempts.Count(2, 1, null, true, "broken", Duration.ZERO));
         assertThat(attempts("b")).isEmpty();
-        assertThat(store.parked().list(queue, 1).get(0).attempts()).isEqualTo(3);
+        assertThat(oldestParked(queue, 1).get(0).attempts()).isEqualTo(3);
     }
 
     @Test
@@ -105,7 +106,7 @@ abstract class RetryContract<T> extends QueueFixture<T> {
         attempts.endAttempts(queue, 0, records("a").get(0).entityNo(), limit);
         assertThat(requests()).isEmpty();
 
-        store.parked().request(queue, Optional.of(AppendBuilder.asset("b")), Action.DISCARD);
+        store.parked().request(queue, Selection.of(AppendBuilder.asset("b")), Action.DISCARD);
         park("a", 1, 0, true);
         attempts.endAttempts(queue, 0, null, limit);
         assertThat(attempts("a")).contains(new EventAttempts.Count(1, 2, "broken", true, "broken", Duration.ZERO));
@@ -129,7 +130,7 @@ abstract class RetryContract<T> extends QueueFixture<T> {
         park("a", 1, 0, true, true);
         park("b", 1, 0, true, true);
         assertThat(retries.retryParked(queue, ALWAYS, 9)).isEqualTo(2);
-        store.parked().request(queue, Optional.of(AppendBuilder.asset("b")), Action.REQUEUE);
+        store.parked().request(queue, Selection.of(AppendBuilder.asset("b")), Action.REQUEUE);
 
         store.eventAttempts().endAttempts(queue, 0, null, new AttemptLimit(1, false));
 
@@ -188,7 +189,7 @@ abstract class RetryContract<T> extends QueueFixture<T> {
     void a_schedule_skips_rejected_entities_and_pending_requests() {
         park("a", 1, 0, false);
         park("b", 1, 0, true);
-        store.parked().request(queue, Optional.of(AppendBuilder.asset("b")), Action.DISCARD);
+        store.parked().request(queue, Selection.of(AppendBuilder.asset("b")), Action.DISCARD);
 
         assertThat(store.parked().retryParked(queue, ALWAYS, 9)).isZero();
         assertThat(requests()).containsExactly("DISCARD b 3");
@@ -547,7 +548,7 @@ abstract class RetryContract<T> extends QueueFixture<T> {
         Parked selections = store.parked();
         long entity = records("a").get(0).entityNo();
         List<Runnable> requeues = List.of(
-                () -> store.parked().request(queue, Optional.empty(), Action.REQUEUE),
+                () -> store.parked().request(queue, Selection.ALL, Action.REQUEUE),
                 () -> selections.requestSelected(
                         queue,
                         selections.select(queue, null, null, selections.now(), selections.now()),
@@ -662,11 +663,13 @@ abstract class RetryContract<T> extends QueueFixture<T> {
         park("b", 1, 0, true);
         Position start = new Position(Instant.EPOCH, 0);
 
-        assertThat(selections.search(queue, TENANT, "B", "ROKE", start, 9))
+        assertThat(selections.search(queue, new Selection(null, null, TENANT, "B", "ROKE"), start, 9, true))
                 .extracting(row -> row.getValue().entity().id())
                 .containsExactly("b");
-        assertThat(selections.search(queue, "other", "", "", start, 9)).isEmpty();
-        assertThat(selections.search(queue, "", "", "%", start, 9)).isEmpty();
+        assertThat(selections.search(queue, new Selection(null, null, "other", "", ""), start, 9, true))
+                .isEmpty();
+        assertThat(selections.search(queue, new Selection(null, null, "", "", "%"), start, 9, true))
+                .isEmpty();
     }
 
     @Test

@@ -2,6 +2,7 @@
 package dev.fanout.testkit.contract;
 
 import dev.fanout.Entity;
+import dev.fanout.ParkedEntity;
 import dev.fanout.Settings;
 import dev.fanout.StreamSpec;
 import dev.fanout.internal.store.Appends.EntityAppend;
@@ -14,6 +15,8 @@ import dev.fanout.internal.store.Leases;
 import dev.fanout.internal.store.LogRecord;
 import dev.fanout.internal.store.Outbox.Placed;
 import dev.fanout.internal.store.Outbox.Publication;
+import dev.fanout.internal.store.Parked.Position;
+import dev.fanout.internal.store.Parked.Selection;
 import dev.fanout.internal.store.Retention;
 import dev.fanout.internal.store.Storage;
 import dev.fanout.internal.store.StreamPartition;
@@ -21,6 +24,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
@@ -102,6 +106,12 @@ abstract class StoreFixture<T> {
     Retention.Batch removeUnread(Lease lease, StreamPartition partition, long from, Instant before, int limit) {
         dropBehind();
         return store.retention().remove(lease, partition, from, before, limit);
+    }
+
+    List<ParkedEntity> oldestParked(Layout.Attachment child, int limit) {
+        return store.parked().search(child, Selection.ALL, Position.START, limit, true).stream()
+                .map(Map.Entry::getValue)
+                .toList();
     }
 
     Layout.Attachment child(String name) {

@@ -10,6 +10,7 @@ import dev.fanout.InstanceSpec.Policy;
 import dev.fanout.Queue.Depth;
 import dev.fanout.internal.store.Layout;
 import dev.fanout.internal.store.Parked.Action;
+import dev.fanout.internal.store.Parked.Selection;
 import dev.fanout.internal.store.Queues.Registration;
 import dev.fanout.internal.store.Storage;
 import dev.fanout.testkit.memory.MemoryTransaction;
@@ -126,7 +127,7 @@ final class QueueWorkload {
                     .survey()
                     .layout()
                     .attachment(Child.QUEUE.name())
-                    .ifPresent(queue -> store.parked().request(queue, Optional.empty(), Action.REQUEUE));
+                    .ifPresent(queue -> store.parked().request(queue, Selection.ALL, Action.REQUEUE));
             instances.values().forEach(this::requeue);
             context.advance(POLL_INTERVAL);
             context.throwIfViolated();

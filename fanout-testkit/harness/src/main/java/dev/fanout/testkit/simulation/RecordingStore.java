@@ -217,7 +217,8 @@ final class RecordingStore {
         AttachmentModel attached =
                 model.attachment(call.<Layout.Attachment>argument(0).no());
         if (call.argument(2) == Parked.Action.DISCARD && attached != null) {
-            attached.allowDiscard(call.<Optional<EntityRef>>argument(1));
+            attached.allowDiscard(
+                    Optional.ofNullable(call.<Parked.Selection>argument(1).entity()));
         }
         return affected;
     }

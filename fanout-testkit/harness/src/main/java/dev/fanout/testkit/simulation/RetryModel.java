@@ -66,7 +66,10 @@ final class RetryModel {
     }
 
     List<Failure> parked(Storage<?> store, Attachment child) {
-        List<ParkedEntity> parked = store.parked().list(child, ALL);
+        List<ParkedEntity> parked =
+                store.parked().search(child, Parked.Selection.ALL, Parked.Position.START, ALL, true).stream()
+                        .map(Map.Entry::getValue)
+                        .toList();
         if (parked.isEmpty()) {
             return List.of();
         }
@@ -124,7 +127,7 @@ final class RetryModel {
         Runnable after = switch (call.name()) {
             case "requeue" -> resetIfGone(() -> dead(store));
             case "unpark", "unparkUntil" -> resetIfGone(() -> parkedForInstances(store));
-            case "request", "requestByCause", "requestSelected" -> resetIfRequeued(store, call.argument(0));
+            case "request", "requestSelected" -> resetIfRequeued(store, call.argument(0));
             default -> () -> {};
         };
         Object result = call.proceed();

@@ -55,6 +55,7 @@ record UnreliableCalls(Object target, Connection connection) implements Parts.In
             "poll",
             "read",
             "requests",
+            "search",
             "survey",
             "undecided",
             "waiting");

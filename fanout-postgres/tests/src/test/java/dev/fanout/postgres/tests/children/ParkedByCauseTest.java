@@ -44,9 +44,7 @@ class ParkedByCauseTest {
 
             List<ParkedCause> causes = EngineAccess.of(tool.children()).parkedCauses(CHILD, 10);
             assertThat(causes).extracting(ParkedCause::entities).containsExactly(3L, 2L);
-            assertThat(EngineAccess.of(tool.children())
-                            .discardByCause(CHILD, causes.get(0).key()))
-                    .isEqualTo(3);
+            assertThat(discardGroup(tool.children(), causes.get(0).key())).isEqualTo(3);
             yard.awaitParked(List.of("down-0", "down-1")::equals);
         }
     }
@@ -86,22 +84,25 @@ class ParkedByCauseTest {
                     .isInstanceOf(IllegalArgumentException.class);
             assertThatThrownBy(() -> EngineAccess.of(children).parkedCauses(CHILD, 0))
                     .isInstanceOf(IllegalArgumentException.class);
-            assertThatThrownBy(() -> EngineAccess.of(children).discardByCause(CHILD, ""))
-                    .isInstanceOf(IllegalArgumentException.class);
+            assertThatThrownBy(() -> discardGroup(children, "")).isInstanceOf(IllegalArgumentException.class);
             assertThatThrownBy(() -> children.discard("missing")).isInstanceOf(UnknownChildException.class);
 
             fixed.set(true);
             assertThat(EngineAccess.of(children)
                             .requeueByCause(CHILD, causes.get(0).key()))
                     .isEqualTo(6);
-            assertThat(EngineAccess.of(children)
-                            .discardByCause(CHILD, causes.get(1).key()))
-                    .isEqualTo(2);
+            assertThat(discardGroup(children, causes.get(1).key())).isEqualTo(2);
             yard.awaitParked(List.of("other-0")::equals);
             assertThat(children.discard(CHILD)).isEqualTo(1);
             yard.awaitParked(List::isEmpty);
             assertThat(database.number("select sum(discarded) from fanout.audit"))
                     .isEqualTo(3);
         }
+    }
+
+    private static long discardGroup(Children<Connection> children, String key) {
+        var operations = EngineAccess.of(children);
+        String token = operations.reviewParked(CHILD, key, null).token();
+        return operations.discardReviewed(CHILD, key, null, token).orElseThrow();
     }
 }

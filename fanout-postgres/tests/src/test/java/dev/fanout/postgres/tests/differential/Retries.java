@@ -78,8 +78,8 @@ final class Retries {
         public <T> String on(Side<T> side) {
             Parked selections = side.store.parked();
             Attachment child = place.attachment(side);
-            var found = selections.search(
-                    child, "", entity == null ? "" : entity.id(), "", new Position(Instant.EPOCH, 0), ALL);
+            var byId = new Parked.Selection(null, null, "", entity == null ? "" : entity.id(), "");
+            var found = selections.search(child, byId, Position.START, ALL, true);
             var selected =
                     selections.select(child, null, entity, selections.now().plus(LONG), publishedUntil);
             return sorted(found.stream().map(row -> row.getValue().entity()))

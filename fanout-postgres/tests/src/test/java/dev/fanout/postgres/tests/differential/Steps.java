@@ -7,7 +7,9 @@ import dev.fanout.ParkedEntity;
 import dev.fanout.internal.store.Cursors;
 import dev.fanout.internal.store.Layout.Attachment;
 import dev.fanout.internal.store.Parked.Action;
+import dev.fanout.internal.store.Parked.Position;
 import dev.fanout.internal.store.Parked.Request;
+import dev.fanout.internal.store.Parked.Selection;
 import dev.fanout.postgres.tests.differential.Publications.Held;
 import java.util.List;
 import java.util.Map;
@@ -95,7 +97,8 @@ final class Steps {
 
         @Override
         public <T> String on(Side<T> side) {
-            return side.store.parked().request(place.attachment(side), entity, wish) + " concerned";
+            return side.store.parked().request(place.attachment(side), Selection.of(entity.orElse(null)), wish)
+                    + " concerned";
         }
     }
 
@@ -131,7 +134,10 @@ final class Steps {
         }
 
         private static String parked(Side<?> side, Attachment attachment) {
-            List<ParkedEntity> all = side.store.parked().list(attachment, 100);
+            List<ParkedEntity> all =
+                    side.store.parked().search(attachment, Selection.ALL, Position.START, 100, true).stream()
+                            .map(Map.Entry::getValue)
+                            .toList();
             Set<String> names =
                     all.stream().map(parked -> parked.entity().toString()).collect(Collectors.toSet());
             String listed = all.stream()

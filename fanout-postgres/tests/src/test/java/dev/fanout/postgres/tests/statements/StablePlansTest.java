@@ -169,7 +169,7 @@ class StablePlansTest {
                 "queue/count-depths",
                 "cursor/count-parked",
                 "topology/list-applied-versions",
-                "cursor/list-parked",
+                "cursor/search-parked",
                 "cursor/add-undecided",
                 "cursor/block-entities")) {
             all.assertThat(StatementFilesTest.genericPlan(database, name))

@@ -142,11 +142,11 @@ class BacklogCostTest {
                     () -> assertThat(fanout.children().parked(CHILD, 1)).hasSize(1);
             hold(1, 1_000);
             parkAll();
-            long few = buffers("list-parked", oldest);
+            long few = buffers("search-parked", oldest);
             hold(1_001, 10_000);
             parkAll();
 
-            assertThat(buffers("list-parked", oldest)).isLessThan(few * 3 / 2);
+            assertThat(buffers("search-parked", oldest)).isLessThan(few * 3 / 2);
         }
     }
 

@@ -220,7 +220,8 @@ class RecoveryCostTest {
         Attachment child = store.leases().survey().layout().attachments().get(0);
 
         assertIndependentOfParked("", () -> {
-            assertThat(store.parked().list(child, 20)).hasSize(20);
+            assertThat(store.parked().search(child, Parked.Selection.ALL, Parked.Position.START, 20, true))
+                    .hasSize(20);
             return assertThat(store.parked().select(child, null, asset(7), Instant.MAX, Instant.MAX))
                     .hasSize(1);
         });
