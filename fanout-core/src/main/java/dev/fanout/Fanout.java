@@ -189,6 +189,9 @@ public final class Fanout<T> implements AutoCloseable {
      * {@linkplain Appended#ignored() ignored}, unless it has an {@linkplain Append#key(String) idempotency key}. That includes
      * the callbacks of the delivery's commit, but neither other threads nor the SQL functions that append.
      *
+     * <p>A process that is not started refreshes its routes at most every 10 seconds while it appends, in the background on
+     * a pool connection.
+     *
      * @param tx the application's open transaction
      * @param append the entity and its new events
      * @return the ids and versions of the appended events

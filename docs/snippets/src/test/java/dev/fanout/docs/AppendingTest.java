@@ -20,7 +20,7 @@ import java.util.Optional;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.Test;
 
-/** The snippets of appending.md. */
+/** The snippets of publishing.md. */
 @FanoutTest
 class AppendingTest {
 

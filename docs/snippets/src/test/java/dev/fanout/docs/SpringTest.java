@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.springframework.jdbc.support.JdbcTransactionManager;
 import org.springframework.transaction.support.TransactionTemplate;
 
-/** Appends through {@link SpringAppender}, as spring.md describes. */
+/** Appends through {@link SpringAppender}, as publishing.md describes. */
 @FanoutTest
 class SpringTest {
 

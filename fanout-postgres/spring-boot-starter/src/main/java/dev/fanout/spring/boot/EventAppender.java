@@ -31,6 +31,12 @@ import java.util.List;
  *   <li>{@code InvalidDataAccessApiUsageException}: no active transaction (also in an after-commit callback), a read-only
  *       transaction, an entity type without a stream, or a payload that cannot be stored.
  * </ul>
+ *
+ * <p>The appender does not flush in callbacks such as {@code @PostUpdate}. If you change a JPA entity again after the
+ * append, JPA updates it twice. Each flush checks every managed entity, so pass one list in a bulk job. Give a converted or
+ * JSON attribute an {@code equals} method. Otherwise an entity with a {@code @PreUpdate} callback or a Hibernate
+ * interceptor is updated at each append and at the commit, which raises its version. Spring Data's {@code
+ * AuditingEntityListener} alone does not cause that, unless you have an {@code orm.xml}.
  */
 @FunctionalInterface
 public interface EventAppender {
@@ -62,6 +68,9 @@ public interface EventAppender {
      * transaction changes it only after the append.
      *
      * <p>The default implementation, which serves test doubles, only appends.
+     *
+     * <p>This method does not detect an entity that has an id but was never saved. For a detached entity, {@code save}
+     * checks the version, and this method locks only the managed copy.
      *
      * @param jpaEntity an entity that the current transaction has loaded, saved or deleted
      * @param append what to append

@@ -25,6 +25,12 @@ import java.lang.annotation.Target;
  * same handler takes that subclass. fanout finds the subclasses in the application's packages and in the package of the base
  * class. A subclass that only inherits the annotation shares the event type, and so arrives as the base class, unless the codec
  * stores the class, as with {@code @JsonTypeInfo}.
+ *
+ * <p>With {@code at-commit}, a rollback to a savepoint of {@code TransactionStatus} discards the events since that
+ * savepoint, and an interceptor reads the version 0. The waiting events are appended early if they reach {@code
+ * fanout.batch-bytes}, or if you pass one of their entities to {@link EventAppender} or {@code Fanout.append}. The lock
+ * order then holds only within each call. The starter still appends at once in the transaction of a {@code @Transactional}
+ * test, inside transactions of two managers, and if you replace or proxy the appender.
  */
 @Documented
 @Inherited
