@@ -10,6 +10,17 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>By default fanout uses Jackson 3 or Jackson 2, whichever is on the class path. Set another codec with {@link
  * FanoutBuilder#codec}. Implementations must be thread-safe.
+ *
+ * <p>The database keeps integers and floating-point numbers apart, and writes exponents out: {@code 1.25E7} is read as
+ * {@code 12500000.0}, and {@code -0.0} as {@code 0.0}. Jackson writes NaN and the infinities as strings. A {@code JsonNode}
+ * of either Jackson version is stored as its JSON. Annotations from {@code com.fasterxml.jackson.databind.annotation} need
+ * a Jackson 2 codec.
+ *
+ * <p>By default, Jackson 3 writes dates as ISO-8601 text. Jackson 2 writes timestamps and arrays, except for {@code
+ * OffsetDateTime} and {@code ZonedDateTime}. A region becomes its offset, unless you enable {@code
+ * WRITE_DATES_WITH_ZONE_ID}. A mapper that writes timestamps stores neither. A time loses its offset if you set the
+ * mapper's time zone, or Spring Boot's property {@code adjust-dates-to-context-time-zone}. The codecs may decode a document
+ * twice, so keep constructors free of side effects.
  */
 public interface Codec {
 
@@ -225,6 +236,9 @@ public interface Codec {
     /**
      * Checks that text is one JSON document that the database can store: no {@code \u0000}, no unpaired surrogate,
      * no number beyond PostgreSQL's {@code numeric}, no excessive nesting.
+     *
+     * <p>The Jackson codecs accept 500 levels of nesting (1,000 with Jackson 2), 1,000 digits in a number and 50,000
+     * characters in a member name. A mapper can lower the first limit, and change the others.
      *
      * @param json the text to check
      * @throws CodecException if the text is invalid; the message gives the reason and position

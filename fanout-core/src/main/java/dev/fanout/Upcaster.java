@@ -36,8 +36,13 @@ import org.jspecify.annotations.Nullable;
  *   <li>Any other field, such as {@code tax}, is computed anew, and the codec warns once.
  * </ul>
  *
- * <p>A conversion must be thread-safe, fast, and depend only on the event. If it throws, fanout parks the entity or
- * marks the queue item as dead.
+ * <p>A conversion must be thread-safe, fast, and depend only on the event. If it throws, fanout retries the event as
+ * after any failure, and uses up no {@link ChildSpec#maxAttempts(int) attempts}.
+ *
+ * <p>An upcaster cannot split, merge or drop events, and entity state is not upcast. Each child upcasts for itself; results
+ * are not cached. Do not copy the header {@code fanout-revision} from a received event to a new one. A child stops at a
+ * revision that no node knows, and the node logs why. To continue, deploy upcasters up to that revision; they may leave the
+ * payload unchanged.
  */
 public final class Upcaster {
 
