@@ -20,7 +20,7 @@ class ApiTablesTest {
 
     @Test
     void the_table_lists_every_component_of_an_event() throws IOException {
-        assertThat(namesInFirstColumn("spring-handlers.md", "## Read the `Event`"))
+        assertThat(namesInFirstColumn("handlers.md", "## Read the `Event`"))
                 .containsExactlyInAnyOrderElementsOf(Arrays.stream(Event.class.getRecordComponents())
                         .map(RecordComponent::getName)
                         .toList());
