@@ -30,6 +30,14 @@ import java.util.Objects;
  *   <li>A call that ignores its interrupt loses its transaction about a lease after its timeout.
  * </ul>
  *
+ * <p>A shared transaction is in a lock conflict if it is in a deadlock, or keeps a session of the application waiting for
+ * 400 ms. It may keep another delivery waiting for half of that delivery's timeout, and may itself wait for half a lease or
+ * half its timeout, whichever is shorter. A slow statement is no conflict, and the transaction of an overridden batch
+ * method is never rolled back for one.
+ *
+ * <p>The commit does not wait for the disk, unless the projection or a deferred trigger appends events, or it has a Spring
+ * or Hibernate transaction callback.
+ *
  * @param <T> the store's transaction handle, {@code java.sql.Connection} for PostgreSQL
  */
 @FunctionalInterface
