@@ -688,6 +688,7 @@ public final class Fanout<T> implements AutoCloseable {
      *
      * <p>First remove the stream from every process's declarations. A process that still declares it logs a warning and
      * appends to the history only, so its events reach no child. It also recreates the stream at its next start.
+     * A removed child restarts at generation 0 if you attach it elsewhere.
      *
      * @param name the stream's name
      * @throws IllegalArgumentException if the name is invalid

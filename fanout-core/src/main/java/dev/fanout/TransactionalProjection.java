@@ -62,6 +62,9 @@ public interface TransactionalProjection<T> {
      *
      * <p>An override gets one transaction for each batch, sized as for {@link Projection#apply(List)}.
      *
+     * <p>It holds the whole batch's locks, so it can deadlock with the application's requests. With JPA, it is flushed at
+     * the commit. It keeps its batches even if it writes through another database's transaction manager.
+     *
      * @param slab the batch in log order, never empty
      * @param tx the delivery's transaction
      * @return one outcome per event; a missing or unacknowledged outcome rolls the transaction back

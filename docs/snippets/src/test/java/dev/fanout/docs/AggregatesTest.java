@@ -20,13 +20,11 @@ import java.util.Optional;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.Test;
 
-/** The snippets of the guide to totals. */
+/** Keeps totals with a rollup in plain Java. */
 @FanoutTest
 class AggregatesTest {
 
-    // snippet: part
     record Part(String warehouse, long pieces) {}
-    // end
 
     private final TestDatabase database;
 
@@ -37,7 +35,6 @@ class AggregatesTest {
     @Test
     void pieces_are_summed_by_warehouse() throws Exception {
         DataSource dataSource = database.pool(5);
-        // snippet: rollup
         Rollup stock = Rollup.named("stock", event -> {
             if (!event.type().equals("part.stored")) {
                 return Contribution.unchanged();
@@ -49,7 +46,6 @@ class AggregatesTest {
         Fanout<Connection> fanout = Fanout.builder(store).stream("parts", s -> s.entities("part"))
                 .child("stock", c -> c.of("parts").transactional(stock).fromBeginning())
                 .build();
-        // end
         try (fanout;
                 Connection connection = database.connect()) {
             fanout.start();
@@ -61,9 +57,7 @@ class AggregatesTest {
                             Append.to("part", "pump").event("part.stored", new Part("bremen", 9)),
                             Append.to("part", "pump").event("part.stored", new Part("hamburg", 40)))));
             Drained.await(fanout, Duration.ofSeconds(30));
-            // snippet: total
             Optional<Total> hamburg = stock.total(connection, "hamburg"); // empty if the group has no entities
-            // end
             assertThat(hamburg)
                     .contains(new Total(2, BigDecimal.valueOf(43), BigDecimal.valueOf(3), BigDecimal.valueOf(40)));
             assertThat(database.column("select group_id from fanout.rollup_total where rollup = 'stock'"))

@@ -108,7 +108,6 @@ class ChildrenTest {
                         .build()) {
             fanout.start();
             Appended before = append(fanout, "1", "class");
-            // snippet: attach
             Children<Connection> children = fanout.children();
             children.detach("asset-search"); // stops the child and discards its cursor
             children.attach("asset-search"); // starts again at the tail
@@ -119,7 +118,6 @@ class ChildrenTest {
             children.pause("asset-search"); // keeps the cursor
             children.resume("asset-search");
             List<Children.Child> all = children.list(); // state, epoch, needsRebuild and more
-            // end
             assertThat(all).extracting(Child::name).contains("asset-search", "audit-copy");
             assertThat(fanout.awaitApplied("audit-copy", before, SOON)).isEqualTo(Applied.APPLIED);
             Appended after = append(fanout, "1", "class");

@@ -67,14 +67,12 @@ class FiltersAndStreamsTest {
         database.reset();
         try (HikariDataSource dataSource = database.pool(4)) {
             Projection auditTable = telling("audit");
-            // snippet: child-stream
             var builder = Fanout.builder(PostgresStore.of(dataSource));
             builder.stream("assets", s -> s.entities("asset"));
             builder.stream("audit", s -> s.partitions(16).partitioner(StreamSpec.Partitioner.TENANT));
             builder.child("assets-to-audit", c -> c.of("assets").filter(Filter.type("asset.*")).stream("audit"));
             builder.child("audit-table", c -> c.of("audit").projection(auditTable));
             Fanout<Connection> fanout = builder.build();
-            // end
             try (fanout) {
                 fanout.start();
                 Appended made = append(fanout, "1", "record");

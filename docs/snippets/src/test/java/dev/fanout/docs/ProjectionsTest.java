@@ -61,7 +61,6 @@ class ProjectionsTest {
     }
     // end
 
-    // snippet: self-gated
     record NamesReport(DataSource reporting) implements Projection {
 
         @Override
@@ -89,14 +88,12 @@ class ProjectionsTest {
             }
         }
     }
-    // end
 
     @Test
     void derived_rows_and_a_report_follow_the_primary() throws Exception {
         database.execute("create table asset_name (id text primary key, name text)");
         createReportTable();
         DataSource dataSource = database.pool(5);
-        // snippet: declare-projections
         var names = Filter.type("asset.renamed", "asset.deleted");
         var store = PostgresStore.of(dataSource);
         Fanout<Connection> fanout = Fanout.builder(store).stream("assets", s -> s.entities("asset"))
@@ -104,7 +101,6 @@ class ProjectionsTest {
                 .child("names-report", c -> c.of("assets").filter(names).selfGated(new NamesReport(reporting)))
                 .build();
         fanout.start();
-        // end
         try (fanout) {
             fanout.inTransaction(tx -> fanout.append(
                     tx,

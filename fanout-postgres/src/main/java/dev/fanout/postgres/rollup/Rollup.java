@@ -45,6 +45,9 @@ import java.util.function.Function;
  * {@code tenant}, {@code group_id}, {@code entities}, {@code amount}, {@code lowest} and {@code highest}.
  *
  * <p>Immutable and thread-safe. Use each rollup for only one child.
+ *
+ * <p>A rollup is rebuilt in place. To keep the old totals readable, attach a second rollup under another name and rebuild
+ * that.
  */
 public final class Rollup implements TransactionalProjection<Connection> {
 
