@@ -9,6 +9,10 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Like {@link Outcome#retry}, it never parks an entity or uses up an item's attempts. Unlike that outcome, it has a
  * cause that the status and the log show, and the engine chooses the backoff.
+ *
+ * <p>Without this exception, fanout assumes an outage if several entities fail and none succeeds. {@link Outcome#skip} does
+ * not count as a success. The status reports the outage 2 seconds after the last success, or up to 30 seconds after it if
+ * some events were failing before.
  */
 public final class OutageException extends FanoutException {
 
