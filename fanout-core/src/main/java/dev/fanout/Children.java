@@ -201,6 +201,10 @@ public interface Children<T> {
      * Requests redelivery of all of a child's parked events, in order for each entity. The request is asynchronous: the
      * node that runs the child executes it between deliveries.
      *
+     * <p>Events that were stored behind the failed one pass the child's filter only now. After several entities have
+     * succeeded, a transactional projection may get up to 256 in one transaction. If one fails, the others are rolled back
+     * and repeated.
+     *
      * @param child the child's name
      * @return the number of entities
      * @throws UnknownChildException if the child does not exist or is detached

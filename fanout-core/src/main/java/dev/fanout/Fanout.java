@@ -138,6 +138,12 @@ public final class Fanout<T> implements AutoCloseable {
      * with the root cause. The cause chain and the first frames of application code follow. Values in Jackson's messages
      * and in SQL errors are removed; control characters are not escaped.
      *
+     * <p>Of a PostgreSQL error, the SQLSTATE and the names of the table, column and constraint are kept. The context and a
+     * batch's statement are removed. The message is kept for a violated constraint. It loses quoted text, numbers and what
+     * follows a colon for an invalid value, a syntax error or an unknown state. That of your {@code RAISE} or {@code
+     * ASSERT} is removed, unless fanout's own functions raise its state. The detail and the hint are kept only for a
+     * missing object or privilege, a deadlock, a timeout or a lost connection.
+     *
      * @param failure the exception
      * @return at most 4,000 characters
      */
