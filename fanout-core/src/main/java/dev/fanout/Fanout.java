@@ -57,22 +57,29 @@ import org.jspecify.annotations.Nullable;
  *
  * <ul>
  *   <li>An event exists if and only if its transaction committed, and is as durable as that commit.
- *   <li>A child receives every event published to its stream after its starting position, unless a filter or {@code
- *       latestOnly()} excludes it, you discard it, or it expires under {@code dropBehind()}. fanout counts each such
+ *   <li>A handler or queue receives every event published to its stream after its starting position, unless a filter or
+ *       {@code latestOnly()} excludes it, you discard it, or it expires under {@code dropBehind()}. fanout counts each such
  *       event.
  *   <li>Effects written in the delivery's own PostgreSQL transaction happen exactly once. Other effects happen at least
  *       once.
- *   <li>A child receives one entity's events in commit order, except in a {@code LIFO} or {@code RANDOM} queue, or when a dead item that later items have passed is requeued.
- *   <li>A child with one call at a time, on one partition or partitioned by tenant, receives each event after its
- *       tenant's events that had committed before it was appended, and after its transaction's earlier events. That
- *       holds live and in a rebuild. Other entities pass an event that fails, unless the child joins entities or declares a strict order.
- *   <li>If such a child declares a join, no event passes a failing one, unless the child rejects it or it kills the process. A transactional child of several entity types without {@code maxAttempts} does the same for the default tenant's events, except after a violated foreign key. If another type passes a failed event, the status says so until a rebuild.
- *   <li>A graceful stop repeats no call that succeeds within its timeout of 30 seconds.
+ *   <li>A handler or queue receives one entity's events in commit order, except in a {@code LIFO} or {@code RANDOM} queue,
+ *       or when a dead item that later items have passed is requeued.
+ *   <li>A handler with one call at a time, on one partition or partitioned by tenant, receives each event after its
+ *       tenant's events that had committed before it was appended, and after its transaction's earlier events. That holds
+ *       live and in a rebuild. Other entities pass an event that fails, unless the handler joins entities or declares a
+ *       strict order.
+ *   <li>If such a handler declares a join, no event passes a failing one, unless the handler rejects it or it kills the
+ *       process. A transactional handler of several entity types without {@code maxAttempts} does the same for the default
+ *       tenant's events, except after a violated foreign key. If another type passes a failed event, the status says so
+ *       until a rebuild.
+ *   <li>A graceful stop repeats no call that succeeds within its timeout, which is 30 seconds by default.
  *   <li>A process starts no call once another process may have taken over its work.
  *   <li>A crash repeats at most the running calls and about two seconds of finished work.
  *   <li>A transactional handler commits within about 100 ms, or else as soon as its running call returns.
- *   <li>Every failure is retried for about three days, across restarts, unless the child or an operator gives up sooner, or the event kills the process.
- *   <li>A slow or failing child falls behind alone, and you can query its lag at any time. But while calls hold all
+ *   <li>Every failure is retried for about three days, across restarts, unless your code or an operator gives up sooner.
+ *       fanout also stops after the event has killed the process five times, after five expired leases of a queue's item,
+ *       or if no process has tried the event for seven days. It then keeps the event for a requeue.
+ *   <li>A slow or failing handler falls behind alone, and you can query its lag at any time. But while calls hold all
  *       pooled connections except one, other handlers can wait 30 seconds for each connection.
  * </ul>
  *
