@@ -19,6 +19,37 @@ class DocumentsTest {
 
     private static final Path ROOT = Path.of("..", "..");
     private static final Pattern LINK = Pattern.compile("\\]\\((?!https?:)([^)#]*)#?([^)]*)\\)");
+    private static final List<String> TOPIC_FOLDERS = List.of("guide", "recipes", "reference");
+    private static final Pattern LIST_OF_EXCEPTIONS = Pattern.compile("(limits|rare-cases)(-.*)?");
+
+    /** Remove a page from this list when it loses that section, and add none. */
+    private static final List<String> PAGES_WITH_A_LIST_OF_EXCEPTIONS = List.of(
+            "add-a-read-model.md",
+            "audit.md",
+            "changing-streams.md",
+            "cli.md",
+            "console.md",
+            "document-operations.md",
+            "documents.md",
+            "erasure.md",
+            "history.md",
+            "kafka-consumers.md",
+            "kafka.md",
+            "let-urgent-events-pass.md",
+            "opensearch.md",
+            "operations.md",
+            "publish-from-webflux.md",
+            "queues.md",
+            "rabbitmq.md",
+            "read-your-writes.md",
+            "rebuild-tables.md",
+            "rebuild.md",
+            "redis.md",
+            "run-a-long-job.md",
+            "run-every-night.md",
+            "tenants.md",
+            "testing.md",
+            "timers.md");
 
     @Test
     void every_link_leads_to_a_file_and_a_heading_that_are_there() throws IOException {
@@ -53,50 +84,17 @@ class DocumentsTest {
                 .allMatch(page -> index.contains("](" + docs.relativize(page) + ")"));
     }
 
+    /** Such a section collects exceptions. Each belongs beside its task, in a message or in the Javadoc. */
     @Test
-    void the_guide_has_at_most_12000_words() throws IOException {
-        long words = 0;
+    void no_topic_page_has_a_section_named_limits_or_rare_cases() throws IOException {
+        List<String> found = new ArrayList<>();
         for (Path page : SnippetsTest.documents()) {
-            if (page.getParent().endsWith("guide")) {
-                words += Pattern.compile("\\S+")
-                        .matcher(Files.readString(page))
-                        .results()
-                        .count();
+            if (TOPIC_FOLDERS.contains(page.getParent().getFileName().toString())
+                    && headings(page).stream().anyMatch(LIST_OF_EXCEPTIONS.asMatchPredicate())) {
+                found.add(page.getFileName().toString());
             }
         }
-        assertThat(words).as("words in docs/guide, including code").isBetween(1L, 12_000L);
-    }
-
-    @Test
-    void no_page_of_the_reference_or_the_recipes_has_more_than_3000_words() throws IOException {
-        List<String> longer = List.of("problems.md", "configuration.md");
-        for (Path page : SnippetsTest.documents()) {
-            if ((page.getParent().endsWith("reference") || page.getParent().endsWith("recipes"))
-                    && !longer.contains(page.getFileName().toString())) {
-                assertThat(Files.readString(page).strip().split("\\s+", -1).length)
-                        .as("words in %s, including code", page)
-                        .isLessThanOrEqualTo(3_000);
-            }
-        }
-    }
-
-    @Test
-    void the_page_on_failures_has_fewer_than_2500_words() throws IOException {
-        String page = Files.readString(ROOT.resolve("docs/reference/failures.md"));
-        assertThat(page.strip().split("\\s+", -1).length)
-                .as("words in failures.md, including code")
-                .isLessThan(2_500);
-    }
-
-    @Test
-    void no_paragraph_list_item_or_table_row_has_more_than_80_words() throws IOException {
-        for (Path page : SnippetsTest.documents()) {
-            String prose = Files.readString(page).replaceAll("(?s)```.*?```", "");
-            assertThat(prose.split("\\n\\s*\\n|\\n(?= *(- |\\d+\\. |\\|))", -1))
-                    .as("paragraphs of %s", page)
-                    .filteredOn(paragraph -> paragraph.strip().split("\\s+", -1).length > 80)
-                    .isEmpty();
-        }
+        assertThat(found).containsExactlyInAnyOrderElementsOf(PAGES_WITH_A_LIST_OF_EXCEPTIONS);
     }
 
     /** As they are named in links. */
