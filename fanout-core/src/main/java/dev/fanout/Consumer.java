@@ -8,7 +8,7 @@ public interface Consumer extends AutoCloseable {
 
     /**
      * Stops claiming items, releases those not yet started, and waits for running handlers. A repeated call waits
-     * again, unless the engine is closed. Interrupts no handler.
+     * again, unless the engine is closed. Interrupts no handler. A released item counts no failure.
      *
      * @param timeout the maximum time to wait; zero or less does not wait
      * @return whether all items were settled in time. A remaining item is settled when its handler returns if the

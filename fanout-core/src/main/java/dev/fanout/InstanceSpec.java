@@ -38,11 +38,14 @@ public record InstanceSpec(
 
     /** The order in which waiting items are claimed. */
     public enum Policy {
-        /** Oldest first. */
+        /**
+         * Oldest first, and in order per entity. Different entities follow the order of enqueueing, in which partitions interleave.
+         * To keep a tenant's publication order, use one partition or {@link StreamSpec.Partitioner#TENANT}.
+         */
         FIFO,
-        /** Newest first. */
+        /** The item that was enqueued last comes first. Keeps no order per entity. */
         LIFO,
-        /** Random order. */
+        /** Random order, also within an entity. */
         RANDOM
     }
 
@@ -148,6 +151,9 @@ public record InstanceSpec(
      * Sets how many items may be claimed at a time. With the default of 1, the instance handles items sequentially.
      * With more, order holds per entity.
      *
+     * <p>A round of items costs two commits, because a consumer claims and acknowledges in batches. If calls take only milliseconds,
+     * choose several times the number of threads.
+     *
      * @param items 1 to 10,000
      * @return the description
      * @throws IllegalArgumentException if the number is out of range
@@ -161,8 +167,8 @@ public record InstanceSpec(
      * Limits the number of waiting items. At the limit the instance is marked as saturated and receives nothing. Once
      * half of its items are consumed, it catches up from the stream in order. By default there is no limit.
      *
-     * <p>Dead items do not count, nor do up to 10,000 items that wait for a retry, or behind one. While no other item
-     * succeeds, only 100 more become exempt, so an outage still saturates the instance.
+     * <p>Dead items do not count, nor do up to 10,000 items that wait for a retry, or behind a retried or dead one. While no
+     * other item succeeds, only 100 more become exempt, so an outage still saturates the instance.
      *
      * <p>The stream's partitions enqueue concurrently, so a burst can take the depth up to twice the limit.
      *

@@ -71,6 +71,19 @@ public interface Queue {
         /**
          * Returns the number of deliveries of this item, including this one.
          *
+         * <p>A queue has no fallback. To give up in your own code instead, omit {@code maxAttempts} and check this number:
+         *
+         * <pre>{@code
+         * if (item.attempt() > 3) {
+         *     jdbc.update("update orders set state = 'FAILED' where id = ? and state = 'PLACED'", order.id());
+         *     return;
+         * }
+         * }</pre>
+         *
+         * <p>The number counts claims, not failures, and a requeue does not reset it. A deferral, an {@link OutageException} and a
+         * claim whose call never starts each use one up, so the job can get fewer than three tries, or none. The fourth delivery has
+         * no exception to read, and can follow a call that succeeded just before a crash. The item then counts as a success, so log it.
+         *
          * @return 1 or more; above 1, an earlier attempt may have taken effect
          */
         int attempt();
@@ -303,6 +316,10 @@ public interface Queue {
      * the caller works. The caller holds the items until it settles them, or until the lease expires and another
      * consumer claims them. The items of one entity are returned in order and must be handled in that order.
      *
+     * <p>Every {@link #fail} counts toward {@link Settings#attempts()}, so use {@link #release} during an outage. A crash of the
+     * database server can lose a claim, whose items are then redelivered. Under a rate limit, a claim returns only what the limit
+     * permits now, so poll several times a second. {@link Children#pause} does not stop manual claims.
+     *
      * @param most the maximum number of items, 1 to 10,000
      * @param lease the lease duration, more than zero and at most a day
      * @return the items; empty if none is available
@@ -378,6 +395,9 @@ public interface Queue {
      * Starts a consumer on engine threads. It runs until it is stopped or the engine is closed, and does not require
      * {@link Fanout#start()}. If the database is unreachable, this method still returns and the consumer retries in the
      * background.
+     *
+     * <p>If this process does not declare the queue, the consumer follows the process's own settings for retries, and ignores the
+     * queue's {@link ChildSpec#maxAttempts(int)}.
      *
      * @param spec the handler and its concurrency
      * @return the running consumer
@@ -486,7 +506,7 @@ public interface Queue {
 
     /**
      * Pauses an instance until it is resumed, also across restarts. Its events are still enqueued, but no claim takes them, and
-     * consumers start no further call after at most five seconds.
+     * consumers start no further call after at most five seconds. The waiting items raise no alarm.
      *
      * @param tenant the instance's tenant
      * @param instance the instance's id

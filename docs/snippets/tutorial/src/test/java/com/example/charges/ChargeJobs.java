@@ -6,6 +6,7 @@ import dev.fanout.spring.boot.FanoutConsumer;
 import dev.fanout.spring.boot.OnEvent;
 import org.springframework.jdbc.core.JdbcTemplate;
 
+/** The example in the Javadoc of {@link Queue.Item#attempt()}. */
 @FanoutConsumer(queue = "charges", stream = "order")
 class ChargeJobs {
     private final Payments payments;
@@ -16,7 +17,6 @@ class ChargeJobs {
         this.jdbc = jdbc;
     }
 
-    // snippet: charge-consumer
     @OnEvent
     public void charge(OrderPlaced order, Queue.Item item) {
         if (item.attempt() > 3) {
@@ -26,5 +26,4 @@ class ChargeJobs {
         payments.charge(order.cents(), "charge-" + order.id()); // the idempotency key
         jdbc.update("update orders set state = 'PAID' where id = ?", order.id());
     }
-    // end
 }

@@ -27,9 +27,10 @@ import org.springframework.stereotype.Component;
  * <p>The bean either has {@link OnEvent} methods or implements {@link dev.fanout.ConsumerSpec.Handler}. It handles each item at
  * least once, outside any transaction of the engine. The consumer starts and stops with the application context, and does not run
  * in append-only mode.
+ * A method may also take the {@link dev.fanout.Queue.Item}.
  *
- * <p>By default the starter gives each tenant an instance that receives the bean's event types. To consume instances that the
- * application registers, set {@link #instance()} to {@link #ALL_INSTANCES}.
+ * <p>By default the starter gives each tenant a FIFO instance that receives the bean's event types. To consume instances that
+ * the application registers, set {@link #instance()} to {@link #ALL_INSTANCES}.
  *
  * <p>Every string attribute accepts <code>${...}</code> placeholders.
  */
@@ -91,6 +92,8 @@ public @interface FanoutConsumer {
 
     /**
      * The intervals at which a failing item is retried in its place, instead of the default three days. Requires {@link #stream()}.
+     * After three days, the item is listed as dead between its retries, and still holds back its entity. The schedule also requeues an
+     * item that died of manual failures or expired leases.
      *
      * @return comma-separated durations such as {@code 5m, 1h, 6h, 1d}, of which the last repeats; empty for the
      *     default, or {@code none} to ignore the property {@code fanout.retry-schedule}
@@ -117,6 +120,9 @@ public @interface FanoutConsumer {
     /**
      * The number of failed calls after which an item is dead, and its entity's later items pass it. Without it, a failing item is
      * retried for three days, and they wait. Requires {@link #stream()}.
+     *
+     * <p>Every exception of the method counts, also in an outage, and also a lock timeout in its own transaction. An {@code
+     * OutageException}, {@code Outcome.retry}, {@code Outcome.unknown}, a shutdown, an expired lease and a manual {@code fail} do not.
      *
      * @return 1 to 50, or empty for no limit
      * @see dev.fanout.ChildSpec#maxAttempts(int)
