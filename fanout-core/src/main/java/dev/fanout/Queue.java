@@ -244,6 +244,10 @@ public interface Queue {
      * before {@link Fanout#start()} in every process that declares the queue. Consume the copies with {@link
      * ConsumerSpec#instanceOfAllTenants}, or with a consumer of all instances.
      *
+     * <p>A tenant's existing instance with that id becomes a copy. A copy gets the stored options before its tenant's next event, also
+     * if you have registered others for it. With {@link InstanceSpec#fromBeginning()}, each new tenant's copy reads the whole retained
+     * log again, so omit that option once the existing tenants have their copies.
+     *
      * @param instance the description of one tenant's instance, usually the default tenant's
      * @throws IllegalStateException if this process does not declare the queue
      * @throws RecordsRemovedException if retention has removed records published since the instance's start time
@@ -293,6 +297,9 @@ public interface Queue {
 
     /**
      * Returns the entities that are parked for an instance. This call does not query the database.
+     *
+     * <p>The queue's {@link ChildSpec#noRetryOn} does not apply to a filter function. {@link FanoutListener#instanceParked} follows each
+     * failed retry, and {@code gaveUp} never does. A discarded event returns if the instance reads that part of the log again.
      *
      * @param tenant the instance's tenant
      * @param instance the instance's id

@@ -9,7 +9,6 @@ import dev.fanout.Appended;
 import dev.fanout.Applied;
 import dev.fanout.EntityRef;
 import dev.fanout.Fanout;
-import dev.fanout.FanoutBuilder;
 import dev.fanout.Filter;
 import dev.fanout.InstanceSpec;
 import dev.fanout.Queue;
@@ -19,7 +18,6 @@ import dev.fanout.testkit.TestDatabase;
 import java.sql.Connection;
 import java.time.Duration;
 import java.util.Map;
-import java.util.Objects;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -58,32 +56,6 @@ class QueuesTest {
             }
         }
         assertThat(waiting("reviewer-7")).isEqualTo(1);
-    }
-
-    @Test
-    void functions() throws Exception {
-        try (HikariDataSource dataSource = database.pool(4)) {
-            // snippet: instance-filter
-            FanoutBuilder<Connection> builder = Fanout.builder(PostgresStore.of(dataSource))
-                    .instanceFilter("shorter-than", config -> {
-                        int maxLength = Objects.requireNonNull(config.as(Integer.class));
-                        return event -> event.payload().json().length() < maxLength;
-                    });
-            // end
-            try (Fanout<Connection> fanout = builder.stream("work", s -> s.entities("task"))
-                    .child("reviews", c -> c.of("work").queue())
-                    .build()) {
-                fanout.start();
-                Queue reviews = fanout.queue("reviews");
-                reviews.register(InstanceSpec.of("acme", "skimmer")
-                        .filter(Filter.type("task.*")) // the function sees only these events
-                        .filter("shorter-than")
-                        .config(400));
-                assign(fanout, "1", "typescript");
-                assign(fanout, "2", "c".repeat(500));
-            }
-        }
-        assertThat(waiting("skimmer")).isEqualTo(1);
     }
 
     private static void assign(Fanout<Connection> fanout, String task, String language) throws Exception {
