@@ -23,7 +23,13 @@ import org.springframework.beans.factory.NoSuchBeanDefinitionException;
 import org.springframework.context.ApplicationContext;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
-/** Waits for deliveries in a test, and resets fanout between tests. It is a bean in every test context. */
+/**
+ * Waits for deliveries in a test, and resets fanout between tests. It is a bean in every test context.
+ *
+ * <p>While a test runs, fanout is paused in the other cached contexts on its database, unless {@code
+ * spring.test.context.cache.pause} is {@code never}. A consumer that you start with {@code Queue.consume} runs until you close it.
+ * A {@code @Nested} class with its own context pauses the handlers and consumers of the outer one, but not its subscribers.
+ */
 public final class FanoutTester {
 
     static final String DISABLED = "fanout.enabled is false in this test, so no handler runs. To run them, add"
