@@ -266,6 +266,10 @@ public final class Fanout<T> implements AutoCloseable {
      * fire in due order. Schedules nothing while the calling projection applies a {@linkplain Event#replayed() replayed}
      * event; the status then shows the timer if it is missing.
      *
+     * <p>No interceptor sees the append, and its idempotency key is looked up when the timer fires. A timer that a lagging projection
+     * schedules for an event from before its entity's deletion is dropped too. If this process is not started, a timer less than {@link
+     * Settings#pollInterval()} ahead can be that much late.
+     *
      * <p>In rare cases, the timer of a deleted entity reaches a new entity with the same id, and no problem reports that.
      * This happens if the tombstone is pruned while a transaction locks the timer. It can also happen if a lagging handler
      * schedules the timer from a queue, for another entity, for a list of events, or after reading ahead in its batch. To
@@ -305,6 +309,9 @@ public final class Fanout<T> implements AutoCloseable {
     /**
      * Cancels a timer in the application's transaction. If a node is firing the timer, waits for that transaction. Does
      * nothing while the calling projection applies a {@linkplain Event#replayed() replayed} event.
+     *
+     * <p>You can append and cancel in either order, as long as all your transactions use the same one. At repeatable read, a call that
+     * loses the race against the firing is a serialization failure.
      *
      * @param tx the application's open transaction
      * @param tenant the tenant of the timer's entity
