@@ -7,6 +7,10 @@ package dev.fanout;
  * <p>Calls for one subscription never overlap, and each happens-before the next. They run on the engine's threads,
  * outside any transaction, and may begin before {@code subscribe} returns. A call may block without delaying other
  * subscribers.
+ *
+ * <p>Calls have no time limit. A process reads each stream once for all its subscribers, into a buffer of four times {@link
+ * Settings#slabRecords()} and {@link Settings#slabBytes()}, and needs only the appender role. While only one node runs, a process that
+ * subscribes without {@link Fanout#start()} waits up to {@link Settings#pollInterval()} for events.
  */
 public interface Subscriber {
 

@@ -9,6 +9,7 @@ public interface Subscription extends AutoCloseable {
     /**
      * Returns the position after the last event that the subscriber has handled or its filter has excluded. Send it
      * with heartbeats, so that a client that receives few events keeps a recent token.
+     * A token has about 30 characters, and up to 5 more per partition. It stays valid after a repartition.
      *
      * @return a URL-safe token. While a gap is still to be announced, resuming from the token announces one
      */
