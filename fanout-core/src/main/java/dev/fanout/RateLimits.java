@@ -10,6 +10,21 @@ import java.util.Optional;
  * {@link ChildSpec#rate}, {@link ChildSpec#rebuildRate} and {@link ChildSpec#instanceRate(Rate)} declare limits; a rate
  * that is {@linkplain #set set} here takes precedence until it is {@linkplain #reset reset}.
  *
+ * <p>Each event that a projection receives needs a permit, and so does each claimed queue item. If a batch throws, all its events count;
+ * if it returns early, those that the projection has read. Filtered and gated events do not count, nor do an audit's repairs.
+ *
+ * <p>A process reserves permits in the database for a fifth of a second at a time, or singly below 5 a second. Each reservation costs a
+ * write, for each limit and each limited instance.
+ *
+ * <ul>
+ *   <li>The largest burst is one reservation, plus one that each node may hold for two seconds.
+ *   <li>To find a poison event, fanout repeats a failed batch's events at once, and then waits longer.
+ *   <li>A node that stops forfeits its reservation. Below 5 a second, restarts, handovers and changes of the rate neither lose nor add
+ *       permits.
+ *   <li>A call gets at most one reservation, so a partition whose calls take over 200 ms stays below a high rate.
+ *   <li>Busy nodes get equal shares, and so do the busy partitions of a node.
+ * </ul>
+ *
  * <p>Safe for concurrent use by many threads and processes. Every method throws {@link StoreUnavailableException} if the
  * database is unreachable, and {@link ClosedException} if the engine is closed.
  */

@@ -1,0 +1,43 @@
+// SPDX-License-Identifier: Apache-2.0
+package com.example.queues;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
+
+import com.example.support.Applications;
+import dev.fanout.Fanout;
+import dev.fanout.Rate;
+import dev.fanout.RateLimits;
+import dev.fanout.spring.boot.FanoutConsumer;
+import dev.fanout.spring.boot.FanoutEvent;
+import dev.fanout.spring.boot.OnEvent;
+import dev.fanout.testkit.FanoutTest;
+import dev.fanout.testkit.TestDatabase;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Runs the queue's example of rate-limits.md. */
+@FanoutTest
+@Tag("long")
+class RateLimitsPageTest {
+
+    @FanoutEvent(type = "order.placed", entity = "order", id = "id")
+    record OrderPlaced(String id) {}
+
+    // snippet: spring-consumer-rate
+    @FanoutConsumer(queue = "webhooks", stream = "orders", rate = "100/min")
+    // end
+    static class Webhooks {
+        @OnEvent
+        void send(OrderPlaced order) {}
+    }
+
+    @Test
+    void the_attribute_limits_the_queues_instances(TestDatabase database) {
+        try (var application = Applications.of(database, Webhooks.class).run("--fanout.streams.orders.entities=order")) {
+            assertThat(application.getBean(Fanout.class).rateLimits().list())
+                    .extracting(limit -> limit.target().child(), limit -> limit.target().scope(), RateLimits.Limit::rate)
+                    .containsOnly(tuple("webhooks", RateLimits.Scope.INSTANCE, Rate.perMinute(100)));
+        }
+    }
+}
