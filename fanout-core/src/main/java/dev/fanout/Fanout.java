@@ -411,6 +411,11 @@ public final class Fanout<T> implements AutoCloseable {
     /**
      * Waits until a child has applied an append. The append's transaction must have committed. A child that was
      * attached at the tail never applies earlier events, so waiting for those always times out.
+     * For an append with several events, this waits for the last one that passes the child's filters.
+     *
+     * <p>A pending event's child wakes the caller, with {@code NOTIFY} if it runs in another process. A lost notification costs a
+     * second. Without {@code LISTEN}, the caller polls at intervals that grow from 5 to 200 ms, and may also wait for another process's
+     * linger or deferred checkpoint. The first wait of a process can exceed a short timeout.
      *
      * <p>With the Spring Boot starter, a wait outside a transaction first returns the idle connection of the thread's Hibernate session
      * to the pool. The session keeps its entities, so read the result with a query that selects values.

@@ -49,7 +49,7 @@ public final class Reads {
      *
      * @param <R> the result type
      * @param token the {@linkplain Appended#token() token} of the append that the client must see; null or empty
-     *     selects the derived store. A malformed token selects the primary
+     *     selects the derived store. A malformed token, or one for more than 1,001 events, selects the primary
      * @param derived reads the derived store; called if the child has applied the event or the event never reaches it
      * @param primary reads the primary; called if the child has not applied the event in time, has parked it, or is
      *     being rebuilt
