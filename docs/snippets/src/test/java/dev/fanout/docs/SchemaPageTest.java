@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
-/** Compares schema.md with a migrated database. */
+/** Compares database.md with a migrated database. */
 @FanoutTest
 class SchemaPageTest {
 
@@ -43,7 +43,7 @@ class SchemaPageTest {
 
     /** The names in the first column of a section's table. */
     private static List<String> documented(String section) throws IOException {
-        return Files.readAllLines(Path.of("..", "reference", "schema.md")).stream()
+        return Files.readAllLines(Path.of("..", "reference", "database.md")).stream()
                 .dropWhile(line -> !line.equals("## " + section))
                 .skip(1)
                 .takeWhile(line -> !line.startsWith("## "))

@@ -126,7 +126,7 @@ class PgBouncerRecipeTest {
     }
 
     private static ConfigurableApplicationContext start(TestDatabase database, String pollInterval, Class<?>... beans) {
-        String[] properties = Applications.block("reference/operations.md", "properties")
+        String[] properties = String.join("\n", Applications.allProperties("reference/database.md"))
                 .replace("pgbouncer:6432", "127.0.0.1:" + port)
                 .replace("jdbc:postgresql://postgres:5432/shop", database.jdbcUrl())
                 .lines()
