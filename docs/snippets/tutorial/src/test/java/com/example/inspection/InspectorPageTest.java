@@ -46,7 +46,9 @@ class InspectorPageTest {
             // snippet: inspect-tail
             Inspector.Tail latest = fanout.inspect().tail("order", "", 20);
             // end
-            assertThat(latest.records()).extracting(one -> one.event().entity().id()).containsExactly("7");
+            assertThat(latest.records())
+                    .extracting(one -> one.event().entity().id())
+                    .containsExactly("7");
 
             publish(application, new OrderPlaced("8"));
             Drained.await(fanout, PATIENCE);

@@ -87,7 +87,8 @@ class InstancesPageTest {
             reviews.register(InstanceSpec.of("acme", "reviewer-7")
                     .filter(Filter.type("task.assigned").where("payload.lang").equalTo("typescript")));
             // end
-            reviews.register(InstanceSpec.of("acme", "skimmer").filter("shorter-than").config(400));
+            reviews.register(
+                    InstanceSpec.of("acme", "skimmer").filter("shorter-than").config(400));
 
             publish(
                     application,
@@ -96,7 +97,8 @@ class InstancesPageTest {
                     new TaskAssigned("acme", "3", "c".repeat(500)),
                     new TaskAssigned("globex", "4", "typescript"));
             Drained.await(fanout, PATIENCE);
-            await().atMost(PATIENCE).until(() -> fanout.inspect().queues().getFirst().items() == 0);
+            await().atMost(PATIENCE)
+                    .until(() -> fanout.inspect().queues().getFirst().items() == 0);
 
             assertThat(inboxes.tasks).containsExactlyInAnyOrder("reviewer-7 1", "skimmer 1", "skimmer 2");
         }
@@ -112,7 +114,9 @@ class InstancesPageTest {
             reviews.pause("acme", "reviewer-8");
             publish(
                     application,
-                    IntStream.range(0, 250).mapToObj(id -> new TaskAssigned("acme", "" + id, "go")).toArray());
+                    IntStream.range(0, 250)
+                            .mapToObj(id -> new TaskAssigned("acme", "" + id, "go"))
+                            .toArray());
             await().atMost(PATIENCE)
                     .until(() -> reviews.instances("acme", 1).getFirst().state() == Queue.State.SATURATED);
 
@@ -124,7 +128,11 @@ class InstancesPageTest {
     }
 
     // snippet: spring-back-off
-    @FanoutConsumer(queue = "reviews", stream = "work", instance = FanoutConsumer.ALL_INSTANCES, backOffByInstance = true)
+    @FanoutConsumer(
+            queue = "reviews",
+            stream = "work",
+            instance = FanoutConsumer.ALL_INSTANCES,
+            backOffByInstance = true)
     // end
     record BackingOff(Inboxes inboxes) {
         @OnEvent
@@ -140,7 +148,8 @@ class InstancesPageTest {
             Queue reviews = application.getBean(Fanout.class).queue("reviews");
             reviews.register(List.of(InstanceSpec.of("acme", "away"), InstanceSpec.of("acme", "present")));
             publish(application, new TaskAssigned("acme", "1", "go"));
-            await().atMost(PATIENCE).until(() -> reviews.status("acme", "away").orElseThrow().retrying() == 1);
+            await().atMost(PATIENCE)
+                    .until(() -> reviews.status("acme", "away").orElseThrow().retrying() == 1);
 
             publish(application, new TaskAssigned("acme", "2", "go"), new TaskAssigned("acme", "3", "go"));
 

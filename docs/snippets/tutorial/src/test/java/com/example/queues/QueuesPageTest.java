@@ -80,10 +80,15 @@ class QueuesPageTest {
     @Test
     void a_replica_runs_four_jobs_at_a_time() {
         try (var application = start(Parallel.class)) {
-            publish(application, IntStream.range(0, 4).mapToObj(id -> new OrderPlaced("" + id)).toArray());
+            publish(
+                    application,
+                    IntStream.range(0, 4)
+                            .mapToObj(id -> new OrderPlaced("" + id))
+                            .toArray());
 
             await().atMost(PATIENCE).until(() -> renderer.rendered.size() == 4);
-            assertThat(queue(application).instances(1).getFirst().spec().inFlight()).isEqualTo(8);
+            assertThat(queue(application).instances(1).getFirst().spec().inFlight())
+                    .isEqualTo(8);
         }
     }
 
@@ -106,7 +111,8 @@ class QueuesPageTest {
         try (var application = start(Deferring.class)) {
             Queue invoices = queue(application);
             publish(application, new OrderPlaced("7"));
-            await().atMost(PATIENCE).until(() -> invoices.status("default").orElseThrow().retrying() == 1);
+            await().atMost(PATIENCE)
+                    .until(() -> invoices.status("default").orElseThrow().retrying() == 1);
             assertThat(renderer.rendered).isEmpty();
 
             renderer.template = true;

@@ -34,9 +34,13 @@ class RateLimitsPageTest {
 
     @Test
     void the_attribute_limits_the_queues_instances(TestDatabase database) {
-        try (var application = Applications.of(database, Webhooks.class).run("--fanout.streams.orders.entities=order")) {
+        try (var application =
+                Applications.of(database, Webhooks.class).run("--fanout.streams.orders.entities=order")) {
             assertThat(application.getBean(Fanout.class).rateLimits().list())
-                    .extracting(limit -> limit.target().child(), limit -> limit.target().scope(), RateLimits.Limit::rate)
+                    .extracting(
+                            limit -> limit.target().child(),
+                            limit -> limit.target().scope(),
+                            RateLimits.Limit::rate)
                     .containsOnly(tuple("webhooks", RateLimits.Scope.INSTANCE, Rate.perMinute(100)));
         }
     }

@@ -43,9 +43,14 @@ class ScalingPageTest {
     @Test
     void the_handler_makes_eight_calls_at_a_time(TestDatabase database) {
         try (var application = Applications.of(database, Mails.class).run()) {
-            publish(application, IntStream.range(0, 8).mapToObj(id -> new OrderPlaced("" + id)).toArray());
+            publish(
+                    application,
+                    IntStream.range(0, 8)
+                            .mapToObj(id -> new OrderPlaced("" + id))
+                            .toArray());
 
-            await().atMost(PATIENCE).until(() -> application.getBean(Mails.class).concurrent.get() == 8);
+            await().atMost(PATIENCE)
+                    .until(() -> application.getBean(Mails.class).concurrent.get() == 8);
         }
     }
 }
