@@ -104,7 +104,7 @@ class ConfigurationTest {
         assertThat(Files.readString(PAGE))
                 .contains(
                         "across all processes | " + Limits.CHILDREN + " |",
-                        "running deliveries | " + format(Fanout.CLOSE_TIMEOUT) + " |",
+                        "`fanout.shutdown-timeout` | `" + Fanout.CLOSE_TIMEOUT.toSeconds() + "s` |",
                         "up to " + format(StreamSpec.LONGEST_RETENTION),
                         "up to " + format(ChildSpec.LONGEST_DELAY),
                         "up to " + format(ConsumerSpec.LONGEST_LEASE));

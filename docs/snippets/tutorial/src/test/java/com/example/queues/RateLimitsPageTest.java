@@ -3,6 +3,7 @@ package com.example.queues;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
+import static org.awaitility.Awaitility.await;
 
 import com.example.support.Applications;
 import dev.fanout.Fanout;
@@ -36,7 +37,10 @@ class RateLimitsPageTest {
     void the_attribute_limits_the_queues_instances(TestDatabase database) {
         try (var application =
                 Applications.of(database, Webhooks.class).run("--fanout.streams.orders.entities=order")) {
-            assertThat(application.getBean(Fanout.class).rateLimits().list())
+            RateLimits limits = application.getBean(Fanout.class).rateLimits();
+            await().atMost(Applications.PATIENCE).until(() -> !limits.list().isEmpty());
+
+            assertThat(limits.list())
                     .extracting(
                             limit -> limit.target().child(),
                             limit -> limit.target().scope(),

@@ -194,9 +194,9 @@ class SpringReferenceTest {
 
             assertThat(remote.calls).containsExactly("ship 7");
             assertThat(database.column("select r::text from fanout.rate_limits r"))
-                    .singleElement()
-                    .asString()
-                    .contains("warehouse", "20");
+                    .satisfiesExactlyInAnyOrder(
+                            limit -> assertThat(limit).startsWith("(warehouse,CHILD,,,20/s,"),
+                            limit -> assertThat(limit).startsWith("(warehouse,REBUILD,,,200/s,"));
         }
     }
 
