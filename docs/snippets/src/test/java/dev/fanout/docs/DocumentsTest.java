@@ -37,19 +37,13 @@ class DocumentsTest {
             "kafka.md",
             "let-urgent-events-pass.md",
             "opensearch.md",
-            "operations.md",
             "publish-from-webflux.md",
-            "queues.md",
             "rabbitmq.md",
-            "read-your-writes.md",
             "rebuild-tables.md",
             "rebuild.md",
             "redis.md",
             "run-a-long-job.md",
-            "run-every-night.md",
-            "tenants.md",
-            "testing.md",
-            "timers.md");
+            "run-every-night.md");
 
     @Test
     void every_link_leads_to_a_file_and_a_heading_that_are_there() throws IOException {

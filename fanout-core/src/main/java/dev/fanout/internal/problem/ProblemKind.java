@@ -35,16 +35,16 @@ public enum ProblemKind {
     RELAY_LATE(Rule.WARNING, """
             Events wait in the outbox, but the relay is catching up, as after an import.
             Remedy: If it lasts, run `fanout doctor`, or [add
-            lanes](scaling.md#add-partitions-lanes-and-nodes)."""),
+            lanes](scaling.md)."""),
     LISTEN_DOWN(Rule.WARNING, """
             Events arrive up to a second late, because this process has had no LISTEN connection for 30 s and polls
             instead (`Status.deaf()`). The database answers.
-            Remedy: Check [`direct(..)`](operations.md#connections) and the connection limits."""),
+            Remedy: Check [`direct(..)`](database.md#size-the-pool) and the connection limits."""),
     UNOWNED(Rule.VARIES, """
             The child receives nothing, because no live node declares it, or the nodes have given it up, as after
             `Outcome.unknown`. `FanoutListener.unowned` reports it too.
             Remedy: Start a node that runs the child. After a rollback of `renamedFrom`,
-            [rename it back](changing-streams.md#rename-a-child). If you forgot `renamedFrom`, detach the new name and deploy it.
+            [rename it back](changing-streams.md#rename-a-handler-or-queue). If you forgot `renamedFrom`, detach the new name and deploy it.
             The new name's events then repeat, so rebuild a read model.
             Only if you removed it, run `fanout detach CHILD`, which drops its unread events."""),
     STORE_DOWN(Rule.VARIES, """
@@ -57,8 +57,8 @@ public enum ProblemKind {
             a value too long for its column or an optimistic-lock conflict.
             The gauge `fanout_store_down` counts this kind too.
             Remedy: Fix the handler or filter. fanout retries, and may park the event. A join holds its partition instead,
-            until the event succeeds or you give it up. If a line [precedes its order](failures.md#a-read-model-in-postgresql),
-            let the handler insert the missing row."""),
+            until the event succeeds or you give it up. If an event arrives
+            [before the one that creates its parent row](guarantees.md#when-an-earlier-event-fails), let the handler insert the missing row."""),
     STUCK(Rule.ERROR, """
             The lag does not fall, because the handler hangs or is too slow. The cause names a recent failure, if any.
             Remedy: Raise the `concurrency` if the problem advises that. Otherwise look for a hanging call in the
@@ -69,7 +69,7 @@ public enum ProblemKind {
             If the child spends most of its time in its handler, the problem gives the time per call, and the
             `concurrency` and the pool size that would keep up.
             Remedy: Wait while the lag falls. If it lasts, the handler is slower than your writes: [increase its
-            throughput](projections.md#increase-throughput)."""),
+            throughput](handlers.md#run-calls-in-parallel)."""),
     PAUSED(Rule.VARIES, """
             The child receives nothing, because it was paused. It is an error once events have waited for 30 seconds.
             Remedy: Run `fanout resume CHILD`."""),
@@ -85,22 +85,22 @@ public enum ProblemKind {
             Remedy: Run `fanout parked list`, fix the cause, and [requeue or
             discard](recovery.md#requeue-or-discard-parked-events)."""),
     ORDER_NOT_STRICT(Rule.WARNING, """
-            Events can pass each other despite a [strict order](failures.md#keep-a-strict-order), because a stream was
+            Events can pass each other despite a [strict order](guarantees.md#keep-a-strict-order), because a stream was
             repartitioned, or an entity was parked without the option.
             Remedy: Return to one partition, or requeue the parked events. Then rebuild the handler."""),
     ORDER_BROKEN(Rule.WARNING, """
             A read model that joins entities may be wrong, because an event [passed one of another entity
-            type](failures.md#a-read-model-in-postgresql), or a repartition gave up a strict order. The cause names the
+            type](guarantees.md#when-an-earlier-event-fails), or a repartition gave up a strict order. The cause names the
             first such event. The subject is `CHILD`, or `CHILD@N` for a later generation.
             Remedy: Fix the failure, and rebuild the handler. Declare `joins(true)` to make other tenants' failures hold too,
             `strictOrder` to let no event pass, or `joins(false)` if the child joins nothing."""),
     RETENTION_NEAR(Rule.WARNING, """
             A child or queue that declares `dropBehind` is about to lose an unread event, which has used 80% of the
-            [retention](projections.md#retention).
+            [retention](projections.md#keep-the-log-longer).
             Remedy: Let it catch up, or deploy it without `dropBehind`."""),
     LOG_HELD(Rule.WARNING, """
             The log grows, because a child or queue instance has not read records that are older than the
-            [retention](projections.md#retention). A handler that was removed without a detach does that too. Nothing is lost.
+            [retention](projections.md#keep-the-log-longer). A handler that was removed without a detach does that too. Nothing is lost.
             Remedy: Resume it or let it catch up. If it is obsolete, detach the child or remove the instance. If it may miss
             events, declare `dropBehind`."""),
     HISTORY_HELD(Rule.WARNING, """
@@ -127,19 +127,19 @@ public enum ProblemKind {
             It is only a warning if the child declares `dropBehind`.
             Remedy: Run `fanout rebuild CHILD`. Without a reset, let the child run, and accept the loss with `fanout resolve`."""),
     NEEDS_REBUILD(Rule.ERROR, """
-            The store is incomplete or wrong, [for example](rebuild.md#when-a-child-needs-a-rebuild) after a
+            The store is incomplete or wrong, [for example](rebuild.md#when-a-handler-needs-a-rebuild) after a
             database restore.
             Remedy: Run `fanout rebuild CHILD`. For handlers without `reset()`, check their effects and run
-            `fanout resolve needs_rebuild --all`. After a [PostgreSQL upgrade](postgres-upgrade.md) that lost
+            `fanout resolve needs_rebuild --all`. After a [PostgreSQL upgrade](restore.md#upgrade-postgresql) that lost
             nothing, run `fanout upgraded` instead."""),
     LATE_START(Rule.ERROR, """
             A `fromBeginning()` projection lacks the oldest events, which the log no longer held.
             Remedy: Rebuild it, or remove `fromBeginning()`."""),
     TABLES_EMPTIED(Rule.ERROR, """
-            Some of fanout's tables were [emptied](operations.md#emptied-tables), and others still hold data.
+            Some of fanout's tables were [emptied](restore.md#emptied-tables), and others still hold data.
             Remedy: Restore the database from a backup. In a test, empty all tables of the schema together."""),
     DATA_LOST(Rule.ERROR, """
-            Tables of fanout were [emptied](operations.md#emptied-tables) outside a test, and delivery has continued
+            Tables of fanout were [emptied](restore.md#emptied-tables) outside a test, and delivery has continued
             without their rows.
             Remedy: Restore the database from a backup. Or rebuild the handlers, and run `fanout resolve data_lost
             SCHEMA`."""),
@@ -346,7 +346,7 @@ public enum ProblemKind {
             Remedy: For a lock, wait for the transaction that holds it, or end it. Otherwise correct the query or the
             rows, or index the id."""),
     DOCUMENT_CHILD(Rule.ERROR, """
-            A child [lacks the documents](documents.md#add-or-filter-a-child) from before it was attached.
+            A child [lacks the documents](documents.md#add-or-filter-a-handler) from before it was attached.
             Remedy: Rebuild it, call `republish()`, or name it in `partialChildren`."""),
     DOCUMENT_ORPHANED(Rule.WARNING, """
             Triggers have recorded changes for over a minute, and `NAME.resolver` is not attached.

@@ -76,8 +76,8 @@ class EmptiedTablesTest {
 
     /** Returns the manual's recipe. */
     private static String cleaner() throws IOException {
-        String page = Files.readString(Path.of("../../docs/reference/operations.md"));
-        int start = page.indexOf("do $$", page.indexOf("## Emptied tables"));
+        String page = Files.readString(Path.of("../../docs/reference/testing.md"));
+        int start = page.indexOf("do $$", page.indexOf("## Clean the database with another tool"));
         return page.substring(start, page.indexOf("```", start));
     }
 

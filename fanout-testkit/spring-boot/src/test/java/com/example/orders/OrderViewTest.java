@@ -12,7 +12,7 @@ import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.test.context.SpringBootTest;
 import org.springframework.test.context.TestPropertySource;
 
-/** Runs the examples of spring.md. */
+/** Runs the examples of handlers.md. */
 @TestPropertySource(
         properties = {
             "fanout.streams.orders.entities=order",

@@ -3,6 +3,6 @@ package com.example.orders;
 
 import org.springframework.boot.autoconfigure.SpringBootApplication;
 
-/** The application of the examples in spring.md. */
+/** The application of the examples in handlers.md. */
 @SpringBootApplication
 class OrdersApplication {}

@@ -84,7 +84,7 @@ class ProductionPagesTest {
         installTriggers("fanout");
         assertThat(database.column(triggers)).hasSizeGreaterThan(others.size());
 
-        List<Block> blocks = Block.of("../reference/installing.md");
+        List<Block> blocks = Block.of("../reference/upgrading.md");
         database.execute(blocks.get(blocks.size() - 1).text());
 
         assertThat(database.column(triggers)).isNotEmpty().isEqualTo(others);

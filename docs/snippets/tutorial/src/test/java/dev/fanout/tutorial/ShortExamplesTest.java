@@ -82,7 +82,7 @@ class ShortExamplesTest {
                     .until(() -> database.number("select count(*) from fanout.document_status where backfilled") == 1);
         }
 
-        for (String page : List.of("aggregates.md", "document-operations.md", "operations.md")) {
+        for (String page : List.of("document-operations.md", "monitoring.md")) {
             database.execute(Applications.block("reference/" + page, "sql"));
         }
         assertThat(database.column("select reason from fanout.document_refreshes"))
@@ -96,14 +96,14 @@ class ShortExamplesTest {
     }
 
     @Test
-    void the_changelog_creates_the_indexes_that_a_large_table_lacks(TestDatabase database) throws IOException {
+    void the_upgrade_page_creates_the_indexes_that_a_large_table_lacks(TestDatabase database) throws IOException {
         try (var fanout = Fanout.builder(PostgresStore.of(database.pool(2))).build()) {
             fanout.start();
         }
         String definitions = "select indexdef from pg_indexes where schemaname = 'fanout' order by 1";
         List<String> migrated = database.column(definitions);
         List<MatchResult> statements = Pattern.compile("create index concurrently if not exists (\\w+)[^;]+")
-                .matcher(Files.readString(Path.of("../../CHANGELOG.md")))
+                .matcher(Files.readString(Path.of("../../reference/upgrading.md")))
                 .results()
                 .toList();
 

@@ -29,7 +29,7 @@ public final class EventMapping {
 
     static final String RECIPE =
             "Move @FanoutEvent to a record of plain values, and return that record from an @EventListener"
-                    + " for this class. See \"Events that cannot be stored as they are\" in docs/reference/appending.md";
+                    + " for this class. See \"Events that cannot be stored as they are\" in docs/reference/publishing.md";
 
     private static final SpelExpressionParser PARSER = new SpelExpressionParser();
 
