@@ -1,5 +1,5 @@
--- Describes each object of the schema fanout as "kind name", a line break and its definition. A table includes its indexes and
--- triggers. A view has no definition here, because pg_get_viewdef drops comments and differs between server versions.
+-- Describes each table, type and sequence of the schema fanout as "kind name", a line break and its definition. A table includes
+-- its indexes and triggers.
 with relation as (
     select * from pg_class where relnamespace = 'fanout'::regnamespace and relname <> 'flyway_schema_history'
 ), member as (
@@ -40,8 +40,3 @@ select format(E'sequence %1$s\ncreate sequence fanout.%1$s as %2$s increment %3$
               r.relname, s.seqtypid::regtype, s.seqincrement, s.seqcache)
   from relation r join pg_sequence s on s.seqrelid = r.oid
  where not exists (select from pg_depend where classid = 'pg_class'::regclass and objid = r.oid and deptype = 'i')
-union all
-select format(E'view %s\n', relname) from relation where relkind = 'v'
-union all
-select format(E'function %s\n%s;', proname, string_agg(rtrim(pg_get_functiondef(oid), E'\n'), E';\n\n' order by oid))
-  from pg_proc where pronamespace = 'fanout'::regnamespace group by proname

@@ -84,7 +84,8 @@ public final class DdlScript {
     }
 
     private String online(int from, Duration patience, String blockerLevel) {
-        MigrationLocks locks = MigrationLocks.of(all.subList(from, all.size()));
+        MigrationLocks locks = MigrationLocks.of(
+                new Definitions(Statements::raw).expand(Migration.rawText(all.subList(from, all.size()))));
         return statements
                 .text("script/migrate-online.sql")
                 .replace("${from}", Integer.toString(from))
@@ -96,13 +97,14 @@ public final class DdlScript {
                 .replace("${migrations}", migrations(from));
     }
 
-    /** Returns the migrations from an index on, each followed by its history row. */
+    /** Returns the migrations from an index on, each followed by its history row, and then the definitions that they name. */
     String migrations(int from) {
         StringBuilder sql = new StringBuilder();
         for (int i = from; i < all.size(); i++) {
             sql.append('\n').append(all.get(i).sql(statements)).append('\n').append(historyRow(i + 1, all.get(i)));
         }
-        return sql + statements.text("script/version-comment.sql").replace("${version}", Integer.toString(all.size()));
+        return new Definitions(statements::text).expand(sql.toString())
+                + statements.text("script/version-comment.sql").replace("${version}", Integer.toString(all.size()));
     }
 
     /** Returns the SQL that records the first migrations as applied. */

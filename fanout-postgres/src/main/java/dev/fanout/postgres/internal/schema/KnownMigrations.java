@@ -22,10 +22,8 @@ public final class KnownMigrations {
 
     /** Returns the query for the objects that an upgrade by another role than the tables' owner has left to that role. */
     public static String misownedObjects(String template) {
-        Stream<String> created = Migration.all().stream()
-                .flatMap(migration ->
-                        CREATED.matcher(Statements.raw(migration.path())).results())
-                .map(match -> match.group(1));
+        String install = new Definitions(Statements::raw).expand(Migration.rawText(Migration.all()));
+        Stream<String> created = CREATED.matcher(install).results().map(match -> match.group(1));
         return template.replace(
                 "${objects}",
                 Stream.concat(Stream.of(Migrations.HISTORY), created).distinct().collect(Collectors.joining(",")));

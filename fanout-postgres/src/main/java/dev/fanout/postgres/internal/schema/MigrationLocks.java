@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.postgres.internal.schema;
 
-import dev.fanout.postgres.internal.jdbc.Statements;
-import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
@@ -25,10 +23,9 @@ record MigrationLocks(String altered, String extended) {
             "\\b(?:references|create\\s+(?:unique\\s+|or replace\\s+)?(?:index|trigger)\\s[^;]*?\\bon)" + RELATION,
             Pattern.CASE_INSENSITIVE);
 
-    static MigrationLocks of(List<Migration> migrations) {
-        String sql = migrations.stream()
-                .map(migration -> Statements.raw(migration.path()).replaceAll("--.*", ""))
-                .collect(Collectors.joining("\n"));
+    /** Finds the locks in the SQL that an upgrade runs, before the schema's name is substituted. */
+    static MigrationLocks of(String upgrade) {
+        String sql = upgrade.replaceAll("--.*", "");
         return new MigrationLocks(find(ALTERED, sql), find(EXTENDED, sql));
     }
 

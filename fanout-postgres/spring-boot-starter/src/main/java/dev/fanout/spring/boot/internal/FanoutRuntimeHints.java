@@ -39,7 +39,7 @@ public final class FanoutRuntimeHints implements RuntimeHintsRegistrar {
 
     @Override
     public void registerHints(RuntimeHints hints, @Nullable ClassLoader classLoader) {
-        for (String folder : List.of("sql", "migration", "script")) {
+        for (String folder : List.of("sql", "migration", "definition", "script")) {
             hints.resources().registerPattern("dev/fanout/postgres/" + folder + "/**");
         }
         hints.resources().registerPattern("dev/fanout/documents/sql/**");

@@ -8,13 +8,17 @@ import dev.fanout.postgres.PostgresStore;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.PostgresServer;
 import dev.fanout.testkit.TestDatabase;
+import java.sql.Connection;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Compares the schema of each release with the current one. Additions pass. */
+/**
+ * Compares the schema of each release with the current one. Additions pass. An upgrade by the library, one by the script
+ * and a new database must end with the same functions and views, and with the same owners and privileges of those.
+ */
 @FanoutTest
 @Tag("long")
 @Tag("core")
@@ -63,12 +67,28 @@ class ReleasedSchemaTest {
             assertThat(columns).anyMatch(column -> column.startsWith("lag "));
             assertThat(parameters).isNotEmpty();
             assertThat(checksums).hasSize(version);
+            if (version >= 20) {
+                // A dump has no privileges, and this is the only one of a function or view that differs from the
+                // default.
+                upgraded.execute("revoke execute on function fanout.require_version from public");
+            }
+            List<String> definitionsByScript;
+            List<String> accessByScript;
+            try (Connection script = SchemaObjects.begin(
+                    upgraded, SchemaObjects.TRANSFER_TO_NEW_OWNER, PostgresStore.upgradeScript("fanout", version))) {
+                definitionsByScript = SchemaObjects.column(script, SchemaObjects.DEFINITIONS);
+                accessByScript = SchemaObjects.column(script, SchemaObjects.ACCESS);
+                script.rollback();
+            }
 
             for (TestDatabase migrated : List.of(upgraded, fresh)) {
                 Fanout.builder(PostgresStore.of(migrated.pool(4))).build().close();
                 assertThat(migrated.column(VIEW_COLUMNS)).containsAll(columns);
                 assertThat(migrated.column(FUNCTION_PARAMETERS)).containsAll(parameters);
                 assertThat(migrated.column(CHECKSUMS)).containsAll(checksums);
+                assertThat(migrated.column(SchemaObjects.DEFINITIONS))
+                        .containsExactlyInAnyOrderElementsOf(definitionsByScript);
+                assertThat(migrated.column(SchemaObjects.ACCESS)).containsExactlyInAnyOrderElementsOf(accessByScript);
             }
         }
     }
