@@ -2,15 +2,14 @@
 package dev.fanout.internal.admin;
 
 import static dev.fanout.internal.admin.ProblemText.backlog;
-import static dev.fanout.internal.admin.ProblemText.count;
 import static dev.fanout.internal.runtime.FailureText.statusLine;
 
 import dev.fanout.Rebuild;
 import dev.fanout.Status;
-import dev.fanout.Status.Lag;
 import dev.fanout.Status.Problem;
 import dev.fanout.Status.State;
 import dev.fanout.internal.lag.HandlerOutageStatusStore;
+import dev.fanout.internal.problem.PartitionSums;
 import dev.fanout.internal.problem.ProblemKind;
 import dev.fanout.internal.store.FailureFacts.Failure;
 import dev.fanout.internal.store.Layout.Attachment;
@@ -18,30 +17,17 @@ import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.ToLongFunction;
 
 /**
  * A child with its partitions and its running rebuild.
  *
  * @param isStrict whether a live node declares a strict order for it
  */
-record ChildStatus(Attachment attachment, List<Status.Child> partitions, Optional<Rebuild> rebuild, boolean isStrict) {
+record ChildStatus(Attachment attachment, List<Status.Child> partitions, Optional<Rebuild> rebuild, boolean isStrict)
+        implements PartitionSums {
 
     String name() {
         return attachment.child();
-    }
-
-    long sum(ToLongFunction<Status.Child> count) {
-        return partitions.stream().mapToLong(count).sum();
-    }
-
-    /** Returns the total backlog, with the age and the state of the worst partition. */
-    Lag lag() {
-        List<Lag> lags = partitions.stream().map(Status.Child::lag).toList();
-        return new Lag(
-                lags.stream().mapToLong(Lag::events).sum(),
-                lags.stream().map(Lag::age).max(Comparator.naturalOrder()).orElse(Duration.ZERO),
-                lags.stream().map(Lag::state).max(Comparator.naturalOrder()).orElse(State.OK));
     }
 
     boolean isStuck() {

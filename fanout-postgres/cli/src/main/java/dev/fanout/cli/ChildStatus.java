@@ -4,15 +4,14 @@ package dev.fanout.cli;
 import dev.fanout.Children;
 import dev.fanout.Inspector;
 import dev.fanout.Status;
-import java.time.Duration;
+import dev.fanout.internal.problem.PartitionSums;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.ToLongFunction;
 
 /** The status of one child, summed over its partitions. */
-record ChildStatus(Inspector.Child child, List<Status.Child> partitions) {
+record ChildStatus(Inspector.Child child, List<Status.Child> partitions) implements PartitionSums {
 
     String name() {
         return child.stored().name();
@@ -20,31 +19,6 @@ record ChildStatus(Inspector.Child child, List<Status.Child> partitions) {
 
     boolean isPaused() {
         return child.stored().state() == Children.State.PAUSED;
-    }
-
-    long sum(ToLongFunction<Status.Child> count) {
-        return partitions.stream().mapToLong(count).sum();
-    }
-
-    /** Returns the total backlog, with the age and the state of the worst partition. */
-    Status.Lag lag() {
-        List<Status.Lag> lags = partitions.stream().map(Status.Child::lag).toList();
-        return new Status.Lag(
-                lags.stream().mapToLong(Status.Lag::events).sum(),
-                lags.stream()
-                        .map(Status.Lag::age)
-                        .max(Comparator.naturalOrder())
-                        .orElse(Duration.ZERO),
-                lags.stream()
-                        .map(Status.Lag::state)
-                        .max(Comparator.naturalOrder())
-                        .orElse(Status.State.OK));
-    }
-
-    private Optional<Status.Failure> lastFailure() {
-        return partitions.stream()
-                .flatMap(partition -> partition.failure().stream())
-                .max(Comparator.comparing(Status.Failure::at));
     }
 
     /** Returns the last failure that still holds up delivery. */

@@ -4,12 +4,9 @@ package dev.fanout.console;
 import dev.fanout.Children;
 import dev.fanout.Inspector;
 import dev.fanout.Status;
-import java.time.Duration;
-import java.util.Comparator;
+import dev.fanout.internal.problem.PartitionSums;
 import java.util.List;
-import java.util.Optional;
 import java.util.TreeSet;
-import java.util.function.ToLongFunction;
 
 /**
  * A child with the status of its partitions.
@@ -17,7 +14,7 @@ import java.util.function.ToLongFunction;
  * @param child what is stored about the child
  * @param partitions empty if the child is detached
  */
-record ChildSummary(Inspector.Child child, List<Status.Child> partitions) {
+record ChildSummary(Inspector.Child child, List<Status.Child> partitions) implements PartitionSums {
 
     /** Removes the suffix of a blue/green rebuild's new generation. */
     static String declaredName(String name) {
@@ -44,36 +41,8 @@ record ChildSummary(Inspector.Child child, List<Status.Child> partitions) {
         };
     }
 
-    long sum(ToLongFunction<Status.Child> counter) {
-        return partitions.stream().mapToLong(counter).sum();
-    }
-
-    long lag() {
-        return sum(partition -> partition.lag().events());
-    }
-
     long parked() {
         return sum(Status.Child::parked);
-    }
-
-    Duration age() {
-        return partitions.stream()
-                .map(partition -> partition.lag().age())
-                .max(Comparator.naturalOrder())
-                .orElse(Duration.ZERO);
-    }
-
-    Status.State lagState() {
-        return partitions.stream()
-                .map(partition -> partition.lag().state())
-                .max(Comparator.naturalOrder())
-                .orElse(Status.State.OK);
-    }
-
-    Optional<Status.Failure> lastFailure() {
-        return partitions.stream()
-                .flatMap(partition -> partition.failure().stream())
-                .max(Comparator.comparing(Status.Failure::at));
     }
 
     boolean needsRebuild() {

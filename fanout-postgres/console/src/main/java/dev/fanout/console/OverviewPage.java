@@ -58,7 +58,7 @@ final class OverviewPage {
         buildTree();
         List<ChildSummary> children = snapshot.children();
         long lag = snapshot.status().waiting()
-                + children.stream().mapToLong(ChildSummary::lag).sum();
+                + children.stream().mapToLong(child -> child.lag().events()).sum();
         long parked = children.stream().mapToLong(ChildSummary::parked).sum();
         Model model = new Model()
                 .withList("problems", problems.subList(0, shown))
@@ -153,8 +153,8 @@ final class OverviewPage {
                     .with("url", exchange.childUrl(child.name()))
                     .with("kind", child.kind())
                     .with("badge", Problems.health(child, snapshot).model())
-                    .with("lag", child.lag())
-                    .with("age", child.lag() == 0 ? "–" : child.age())
+                    .with("lag", child.lag().events())
+                    .with("age", child.lag().events() == 0 ? "–" : child.lag().age())
                     .with("applied", Long.toString(RebuildCard.applied(child, rebuild)))
                     .with("parked", child.parked())
                     .with("owners", child.owners()));

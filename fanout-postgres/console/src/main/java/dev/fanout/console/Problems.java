@@ -37,7 +37,9 @@ final class Problems {
                             .anyMatch(problem -> problem.kind().equals("paused"));
             return hidesPause ? Badge.bad(worst.label() + ", paused") : worst;
         }
-        return child.isNewGeneration() ? Badge.info("Rebuilding") : Badge.of(child.lagState());
+        return child.isNewGeneration()
+                ? Badge.info("Rebuilding")
+                : Badge.of(child.lag().state());
     }
 
     /** Returns the label of a partition, given its child's problems. */

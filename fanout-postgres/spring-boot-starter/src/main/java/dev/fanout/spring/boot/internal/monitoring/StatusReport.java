@@ -5,6 +5,7 @@ import dev.fanout.Audits;
 import dev.fanout.Fanout;
 import dev.fanout.Status;
 import dev.fanout.internal.bridge.EngineAccess;
+import dev.fanout.internal.problem.PartitionSums;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -40,7 +41,10 @@ final class StatusReport {
                 problems.isEmpty() ? "OK" : problems.getFirst().severity().name());
         report.put("problems", problems.stream().map(StatusReport::problem).toList());
         report.put("listenDown", status.deaf());
-        report.put("outbox", lag(status.lanes().stream().map(Status.Lane::lag).toList()));
+        report.put(
+                "outbox",
+                lag(PartitionSums.total(
+                        status.lanes().stream().map(Status.Lane::lag).toList())));
         Map<String, Object> children = new LinkedHashMap<>();
         partitionsByChild().forEach((name, partitions) -> children.put(name, child(partitions)));
         report.put("children", children);
@@ -111,20 +115,17 @@ final class StatusReport {
     private static Map<String, Object> lane(Status.Lane lane) {
         Map<String, Object> report = new LinkedHashMap<>();
         report.put("lane", lane.lane());
-        report.putAll(lag(List.of(lane.lag())));
+        report.putAll(lag(lane.lag()));
         return report;
     }
 
     private static Map<String, Object> child(List<Status.Child> partitions) {
-        Map<String, Object> report =
-                lag(partitions.stream().map(Status.Child::lag).toList());
-        report.put("parked", partitions.stream().mapToLong(Status.Child::parked).sum());
-        report.put("lost", partitions.stream().mapToLong(Status.Child::lost).sum());
+        PartitionSums child = () -> partitions;
+        Map<String, Object> report = lag(child.lag());
+        report.put("parked", child.sum(Status.Child::parked));
+        report.put("lost", child.sum(Status.Child::lost));
         report.put("needsRebuild", partitions.stream().anyMatch(Status.Child::needsRebuild));
-        partitions.stream()
-                .flatMap(partition -> partition.failure().stream())
-                .max(Comparator.comparing(Status.Failure::at))
-                .ifPresent(failure -> report.put("lastFailure", failure(failure)));
+        child.lastFailure().ifPresent(failure -> report.put("lastFailure", failure(failure)));
         return report;
     }
 
@@ -142,20 +143,11 @@ final class StatusReport {
         return report;
     }
 
-    /** Combines lags into the worst state, the total number of events and the greatest age. */
-    private static Map<String, Object> lag(List<Status.Lag> lags) {
+    private static Map<String, Object> lag(Status.Lag lag) {
         Map<String, Object> report = new LinkedHashMap<>();
-        report.put(
-                "state",
-                lags.stream()
-                        .map(Status.Lag::state)
-                        .max(Comparator.naturalOrder())
-                        .orElse(Status.State.OK)
-                        .name());
-        report.put("lag", lags.stream().mapToLong(Status.Lag::events).sum());
-        report.put(
-                "lagSeconds",
-                lags.stream().mapToLong(lag -> lag.age().toMillis()).max().orElse(0) / 1000.0);
+        report.put("state", lag.state().name());
+        report.put("lag", lag.events());
+        report.put("lagSeconds", lag.age().toMillis() / 1000.0);
         return report;
     }
 
