@@ -19,6 +19,7 @@ import dev.fanout.internal.admin.TimerScheduler;
 import dev.fanout.internal.append.AppendPlan;
 import dev.fanout.internal.append.FanoutInterceptorChain;
 import dev.fanout.internal.append.ReplayedAppends;
+import dev.fanout.internal.bridge.SkippedErasures;
 import dev.fanout.internal.call.Acknowledgements;
 import dev.fanout.internal.call.CallThread;
 import dev.fanout.internal.call.DeliveryScope;
@@ -40,6 +41,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -634,12 +636,16 @@ public final class Fanout<T> implements AutoCloseable {
     public Children<T> children() {
         return new DefaultChildren<>(engine, child -> {
             child.check(codec(), engine.engineConfig().streams());
-            return child.reportingTo(() -> this);
+            return reporting(child, () -> this);
         });
     }
 
-    long nanoTime() {
-        return engine.store().platform().nanoTime();
+    /** Returns the declaration whose typed handlers report the erasures that they skip. */
+    static <T> ChildSpec<T> reporting(ChildSpec<T> child, Supplier<Fanout<?>> fanout) {
+        var erasures = new SkippedErasures(
+                child.name(), () -> fanout.get().engine.store().platform().nanoTime());
+        return child.reportingTo(
+                erasure -> erasures.report(fanout.get(), erasure), types -> erasures.resolve(fanout.get(), types));
     }
 
     /** Decodes a typed handler's payload. A failure here is not the handler's own. */

@@ -89,7 +89,7 @@ public final class FanoutBuilder<T> {
         Objects.requireNonNull(spec, "spec");
         ChildSpec<T> child = Objects.requireNonNull(
                 spec.apply(ChildSpec.named(name)), () -> "the spec of child " + name + " returned null");
-        delegate.add(child.reportingTo(() -> Objects.requireNonNull(built.get())));
+        delegate.add(Fanout.reporting(child, () -> Objects.requireNonNull(built.get())));
         return this;
     }
 

@@ -6,6 +6,7 @@ import dev.fanout.ChildSpec.TransactionalReset;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
@@ -14,12 +15,14 @@ import org.slf4j.LoggerFactory;
  * The handlers of {@link ChildSpec#on}, and the filter and projection that follow from them. Plain handlers are kept as
  * transactional ones that ignore their transaction.
  *
- * @param erasures null until the child is given to an engine
+ * @param skipped receives each erasure that has no handler
+ * @param emptied receives the handled types after a reset
  */
 record TypedHandlers<T>(
         List<Route<?, T>> routes,
         @Nullable TransactionalReset<T> reset,
-        @Nullable UnhandledErasures erasures) {
+        Consumer<Event> skipped,
+        Consumer<List<String>> emptied) {
 
     record Route<P, T>(EventType<P> type, TransactionalHandler<? super P, T> handler) {
         void call(Event event, T tx) throws Exception {
@@ -29,7 +32,7 @@ record TypedHandlers<T>(
 
     TypedHandlers<T> with(Route<?, T> route) {
         return new TypedHandlers<>(
-                Stream.concat(routes.stream(), Stream.of(route)).toList(), reset, erasures);
+                Stream.concat(routes.stream(), Stream.of(route)).toList(), reset, skipped, emptied);
     }
 
     private List<String> types() {
@@ -101,9 +104,7 @@ record TypedHandlers<T>(
             @Override
             public void reset(T tx) throws Exception {
                 action.reset(tx);
-                if (erasures != null) {
-                    erasures.resolve(types());
-                }
+                emptied.accept(types());
             }
         };
     }
@@ -133,8 +134,8 @@ record TypedHandlers<T>(
                 return Outcome.applied();
             }
         }
-        if (event.erased() && erasures != null) {
-            erasures.report(event);
+        if (event.erased()) {
+            skipped.accept(event);
         }
         return Outcome.skip("no handler takes the type " + event.type());
     }

@@ -45,8 +45,7 @@ sealed class BeanProjection
     private volatile @Nullable ProjectionTarget target;
 
     /** What the bean definition declares. */
-    record Declared(
-            DeclaredBean bean, Role role, EventRoutes methods, SkippedErasures erasures, ManagerCheck managers) {}
+    record Declared(DeclaredBean bean, Role role, EventRoutes methods, BeanErasures erasures, ManagerCheck managers) {}
 
     private BeanProjection(Declared declared, Class<?> type, Supplier<Object> instance) {
         this.declared = declared;
@@ -70,7 +69,7 @@ sealed class BeanProjection
         return declared.methods();
     }
 
-    final SkippedErasures erasures() {
+    final BeanErasures erasures() {
         return declared.erasures();
     }
 

@@ -210,16 +210,16 @@ record ConsumerDefinition(
     }
 
     /** Creates the reporter for {@link #consumer}. Beans that share a queue differ in their instance or tenant. */
-    SkippedErasures erasures() {
+    BeanErasures erasures() {
         boolean isDefault = instance != null
                 && instance.id().equals("default")
                 && instance.tenant().equals(EntityRef.DEFAULT_TENANT);
         String suffix = instance == null || isDefault ? "" : "/" + instance.tenant() + "/" + instance.id();
-        return new SkippedErasures(bean, methods, queue.name() + suffix, false);
+        return new BeanErasures(bean, methods, queue.name() + suffix, false);
     }
 
     /** Obtains and checks the bean. */
-    ConsumerSpec consumer(Fanout<?> fanout, SkippedErasures erasures) {
+    ConsumerSpec consumer(Fanout<?> fanout, BeanErasures erasures) {
         Object target = bean.instance();
         EventRoutes invocable = methods(bean, DeclaredBean.targetClass(target)).invocableOn(bean, target, methods);
         SkippedItems skipped = new SkippedItems(fanout, bean, queue.name());

@@ -28,7 +28,7 @@ sealed class HandlerProjection
     private final @Nullable NamedReset reset;
     private final List<String> tables;
     private final @Nullable HandlerTables generations;
-    private final SkippedErasures erasures;
+    private final BeanErasures erasures;
     private final ManagerCheck managers;
     private volatile @Nullable Map<String, Target> targets;
 
@@ -49,7 +49,7 @@ sealed class HandlerProjection
             List<FanoutHandlerMethod> methods,
             @Nullable NamedReset reset,
             List<String> tables,
-            SkippedErasures erasures,
+            BeanErasures erasures,
             ManagerCheck managers) {
         this.methods = methods;
         this.reset = reset;

@@ -23,7 +23,7 @@ final class ListHandlerProjection extends HandlerProjection implements CallGroup
             Map<String, FanoutHandlerMethod> byType,
             @Nullable NamedReset reset,
             List<String> tables,
-            SkippedErasures erasures,
+            BeanErasures erasures,
             ManagerCheck managers) {
         super(methods, reset, tables, erasures, managers);
         this.byType = byType;

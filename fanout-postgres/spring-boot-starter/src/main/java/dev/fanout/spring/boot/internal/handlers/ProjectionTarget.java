@@ -22,11 +22,11 @@ final class ProjectionTarget {
     private final Object instance;
     private final @Nullable Class<?> implemented;
     private final EventRoutes methods;
-    private final SkippedErasures erasures;
+    private final BeanErasures erasures;
     private final boolean batches;
     private final boolean resets;
 
-    ProjectionTarget(DeclaredBean bean, Object instance, Role role, EventRoutes declared, SkippedErasures erasures) {
+    ProjectionTarget(DeclaredBean bean, Object instance, Role role, EventRoutes declared, BeanErasures erasures) {
         // A proxy overrides every method, so only the class behind it shows which defaults are in use.
         Class<?> type = DeclaredBean.targetClass(instance);
         this.bean = bean;

@@ -73,15 +73,15 @@ public final class QueueConsumers implements SmartInitializingSingleton, SmartLi
     /** Registers before the relay starts: an instance misses what is published before its first registration. */
     @Override
     public synchronized void afterSingletonsInstantiated() {
-        List<SkippedErasures> erasures = new ArrayList<>();
+        List<BeanErasures> erasures = new ArrayList<>();
         projections.forEach(projection -> erasures.add(projection.projection().erasures()));
         handlers.forEach(handler -> erasures.add(handler.erasures()));
         for (ConsumerDefinition definition : definitions) {
-            SkippedErasures reporter = definition.erasures();
+            BeanErasures reporter = definition.erasures();
             erasures.add(reporter);
             subscriptions.add(new Subscription(definition, definition.consumer(fanout, reporter)));
         }
-        SkippedErasures.start(fanout, erasures);
+        BeanErasures.start(fanout, erasures);
         ignoredTenants.reportTo(fanout);
         remote.forEach(this::widen);
         Instant now = Instant.now();

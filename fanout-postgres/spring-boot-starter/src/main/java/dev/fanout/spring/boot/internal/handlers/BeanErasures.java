@@ -5,32 +5,23 @@ import dev.fanout.Event;
 import dev.fanout.Fanout;
 import dev.fanout.FanoutException;
 import dev.fanout.Status.Problem;
-import dev.fanout.Status.Severity;
 import dev.fanout.internal.bridge.EngineAccess;
-import java.time.Duration;
+import dev.fanout.internal.bridge.SkippedErasures;
 import java.util.List;
-import java.util.Map;
-import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * Reports a bean that has no method for the tombstone of an erased entity, and so keeps whatever it has stored. There is one
- * problem per child and tombstone type. Thread-safe.
- */
-final class SkippedErasures {
+/** Reports a bean that has no method for the tombstone of an erased entity, and so keeps whatever it has stored. Thread-safe. */
+final class BeanErasures {
 
-    private static final Logger LOG = LoggerFactory.getLogger(SkippedErasures.class);
-    private static final String KIND = "erasure_unhandled";
-    private static final Duration VALIDITY = Duration.ofDays(30);
-    private static final Duration REPORT_INTERVAL = Duration.ofSeconds(1);
+    private static final Logger LOG = LoggerFactory.getLogger(BeanErasures.class);
 
     private final DeclaredBean bean;
     private final EventRoutes methods;
     private final String child;
     private final boolean endsWithReset;
-    private final Map<String, Long> reportedAt = new ConcurrentHashMap<>();
+    private final SkippedErasures problems;
     private volatile @Nullable Fanout<?> fanout;
 
     /**
@@ -39,19 +30,20 @@ final class SkippedErasures {
      * @param child the child's name, followed by the instance if a queue has several beans
      * @param endsWithReset whether a rebuild calls the bean's {@code @OnReset} method
      */
-    SkippedErasures(DeclaredBean bean, EventRoutes methods, String child, boolean endsWithReset) {
+    BeanErasures(DeclaredBean bean, EventRoutes methods, String child, boolean endsWithReset) {
         this.bean = bean;
         this.methods = methods;
         this.child = child.substring(0, Math.min(child.length(), 200));
         this.endsWithReset = endsWithReset;
+        this.problems = new SkippedErasures(this.child, System::nanoTime);
     }
 
     /** Connects the reporters to the engine, and ends the problems that a new method has fixed. */
-    static void start(Fanout<?> engine, List<SkippedErasures> all) {
+    static void start(Fanout<?> engine, List<BeanErasures> all) {
         all.forEach(one -> one.fanout = engine);
         // A method does not remove what was skipped. Where fanout can observe the removal, the problem lasts until
         // then.
-        List<SkippedErasures> fixable = all.stream()
+        List<BeanErasures> fixable = all.stream()
                 .filter(one -> !one.endsWithReset && one.methods.mayHandleTombstones())
                 .toList();
         if (!fixable.isEmpty()) {
@@ -67,15 +59,19 @@ final class SkippedErasures {
         }
     }
 
-    private static void resolve(Fanout<?> engine, List<SkippedErasures> reporters) {
+    private static void resolve(Fanout<?> engine, List<BeanErasures> reporters) {
         try {
             for (Problem problem : EngineAccess.lag(engine).problems()) {
-                if (problem.kind().equals(KIND) && reporters.stream().anyMatch(one -> one.handles(problem))) {
-                    engine.resolve(KIND, problem.subject());
+                if (problem.kind().equals(SkippedErasures.KIND)
+                        && reporters.stream().anyMatch(one -> one.handles(problem))) {
+                    engine.resolve(SkippedErasures.KIND, problem.subject());
                 }
             }
         } catch (FanoutException failure) {
-            LOG.debug("problems of kind {} remain cause={}", KIND, FanoutException.oneLine(failure.getMessage()));
+            LOG.debug(
+                    "problems of kind {} remain cause={}",
+                    SkippedErasures.KIND,
+                    FanoutException.oneLine(failure.getMessage()));
         }
     }
 
@@ -86,21 +82,11 @@ final class SkippedErasures {
 
     /** Reports the event if it is an erasure without a method. Throws if that fails, so that the event is delivered again. */
     void check(Event event) {
-        if (!event.erased() || methods.handles(event.type())) {
-            return;
-        }
+        Fanout<?> engine = fanout;
         String type = event.type();
-        long now = System.nanoTime();
-        Long last = reportedAt.get(type);
-        // Only one delivery reports: each may hold a connection, and the report needs another.
-        boolean reports = last == null
-                ? reportedAt.putIfAbsent(type, now) == null
-                : now - last >= REPORT_INTERVAL.toNanos() && reportedAt.replace(type, last, now);
-        if (!reports) {
+        if (!event.erased() || engine == null || methods.handles(type)) {
             return;
         }
-        String cause = bean + " of child '" + child + "' has no method for '" + type
-                + "' and skipped an erasure, so its store may still hold erased data";
         String remedy = (methods.usesOnEvent()
                         ? "Add an @OnEvent(\"" + type + "\") method"
                         : "Add a @FanoutHandler(\"" + child + "\") method for a @FanoutEvent of that type (with only"
@@ -108,14 +94,6 @@ final class SkippedErasures {
                 + " that deletes the entity's data, and "
                 + (endsWithReset ? "rebuild the child" : "delete the data of the entities erased so far")
                 + ". If the bean stores nothing, leave the method empty";
-        Fanout<?> engine = fanout;
-        try {
-            if (engine != null) {
-                engine.report(new Problem(KIND, child + ":" + type, Severity.WARNING, cause, remedy), VALIDITY);
-            }
-        } catch (RuntimeException failure) {
-            reportedAt.put(type, now - REPORT_INTERVAL.toNanos());
-            throw failure;
-        }
+        problems.report(engine, type, bean + " of child '" + child + "' has no method", remedy);
     }
 }
