@@ -19,6 +19,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.core.MethodIntrospector;
 import org.springframework.core.ResolvableType;
@@ -37,7 +38,11 @@ final class EventRoutes {
     private final List<Route> routes;
     private final @Nullable InvocableMethod reset;
 
-    private record Route(String pattern, Filter types, InvocableMethod handler) {}
+    private record Route(
+            String pattern,
+            Filter types,
+            InvocableMethod handler,
+            @Nullable FallbackMethod fallback) {}
 
     private EventRoutes(List<Route> routes, @Nullable InvocableMethod reset) {
         this.routes = routes;
@@ -163,7 +168,8 @@ final class EventRoutes {
     private static Route route(DeclaredBean bean, String text, InvocableMethod handler) {
         try {
             String pattern = bean.properties().resolveRequiredPlaceholders(text);
-            return new Route(pattern, pattern.equals(ANY_TYPE) ? Filter.anyType() : Filter.type(pattern), handler);
+            return new Route(
+                    pattern, pattern.equals(ANY_TYPE) ? Filter.anyType() : Filter.type(pattern), handler, null);
         } catch (IllegalArgumentException invalid) {
             throw bean.refused(handler.method(), invalid.getMessage() + "; correct the value of @OnEvent");
         }
@@ -206,27 +212,57 @@ final class EventRoutes {
                                 + "'; declare the class that has this method as the return type of the @Bean method");
             }
             invocable.add(
-                    new Route(route.pattern(), route.types(), route.handler().invocableOn(bean, instance)));
+                    new Route(route.pattern(), route.types(), route.handler().invocableOn(bean, instance), null));
         }
         return new EventRoutes(invocable, reset == null ? null : reset.invocableOn(bean, instance));
     }
 
     /** Calls the most specific handler. A queue can hold items of other types; these are skipped. */
     Outcome handle(Object instance, Event event, @Nullable Object context) throws Exception {
-        InvocableMethod handler = handlerOf(event.type());
-        return handler == null
+        Route route = routeOf(event.type());
+        return route == null
                 ? Outcome.skip("no @OnEvent method handles the type " + event.type())
-                : handler.handle(instance, event, context);
+                : route.handler().handle(instance, event, context);
     }
 
-    @Nullable
-    InvocableMethod handlerOf(String type) {
+    private @Nullable Route routeOf(String type) {
         for (Route route : routes) {
             if (route.types().passesType(type)) {
-                return route.handler();
+                return route;
             }
         }
         return null;
+    }
+
+    /** Returns routes to the fallbacks with a name. A bean that implements an interface has one, for its method {@code apply}. */
+    EventRoutes toFallbacks(DeclaredBean bean, Role role, String name) {
+        Stream<Route> apply = Stream.ofNullable(ProjectionTarget.interfaceOf(bean.type(), role))
+                .flatMap(implemented -> Stream.of(implemented.getMethods()))
+                .filter(method -> method.getName().equals("apply") && method.getParameterTypes()[0] == Event.class)
+                .map(method -> route(bean, ANY_TYPE, InvocableMethod.onEvent(bean, bean.type(), method, role)));
+        Stream<Route> receivers = name.isEmpty() ? Stream.empty() : Stream.concat(apply, routes.stream());
+        return new EventRoutes(
+                receivers
+                        .map(route -> {
+                            FallbackMethod fallback =
+                                    FallbackMethod.of(bean, route.handler(), name, role == Role.TRANSACTIONAL);
+                            return new Route(route.pattern(), route.types(), route.handler(), fallback);
+                        })
+                        .toList(),
+                null);
+    }
+
+    Stream<FallbackMethod> fallbacks() {
+        return routes.stream().flatMap(route -> Stream.ofNullable(route.fallback()));
+    }
+
+    /** Calls the most specific fallback. Skips an event without one, as {@link #handle} does. */
+    void fallBack(DeclaredBean bean, Object instance, Event event, String cause, @Nullable Connection tx)
+            throws Exception {
+        Route route = routeOf(event.type());
+        if (route != null) {
+            Objects.requireNonNull(route.fallback()).invocableOn(bean, instance).call(instance, event, cause, tx);
+        }
     }
 
     List<InvocableMethod> handlers() {
@@ -255,7 +291,7 @@ final class EventRoutes {
     }
 
     boolean handles(String type) {
-        return routes.stream().anyMatch(route -> route.types().passesType(type));
+        return routeOf(type) != null;
     }
 
     /** Returns whether a pattern could match the type of an erasure's tombstone. */

@@ -2,8 +2,10 @@
 package dev.fanout.spring.boot.internal.handlers;
 
 import dev.fanout.Event;
+import dev.fanout.Outcome;
 import dev.fanout.spring.boot.FanoutHandler;
 import dev.fanout.spring.boot.internal.transaction.JoiningAttributeSource;
+import dev.fanout.spring.boot.internal.transaction.SpringDeliveryInterceptor;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.sql.Connection;
@@ -108,5 +110,6 @@ record FallbackMethod(InvocableMethod invocable, @Nullable MethodTransaction tra
         } else {
             invocable.fallBack(instance, event, cause, tx);
         }
+        SpringDeliveryInterceptor.flushAfter(event, Outcome.applied());
     }
 }

@@ -164,7 +164,6 @@ sealed class HandlerProjection
         Target target = targets().get(event.type());
         if (target != null) {
             Objects.requireNonNull(target.fallback()).call(target.instance(), event, cause, tx);
-            SpringDeliveryInterceptor.flushAfter(event, Outcome.applied());
         }
     }
 }

@@ -15,7 +15,7 @@ import org.springframework.core.ResolvableType;
 
 /** Translates a {@link FanoutProjection} annotation into the declaration of a child. */
 record ProjectionDefinition(
-        DeclaredBean bean, ChildSpec<Connection> child, BeanProjection projection, ProjectionFallback fallback) {
+        DeclaredBean bean, ChildSpec<Connection> child, BeanProjection projection, EventRoutes fallback) {
 
     static ProjectionDefinition of(DeclaredBean bean, FanoutProjection annotation) {
         Role role = role(bean, annotation);
@@ -23,18 +23,21 @@ record ProjectionDefinition(
         ChildSpec<Connection> child = options(bean, annotation, methods);
         boolean rebuildsInPlace = methods.canReset() && !Generations.class.isAssignableFrom(bean.type());
         BeanErasures erasures = new BeanErasures(bean, methods, child.name(), rebuildsInPlace);
-        ProjectionFallback fallback = ProjectionFallback.of(bean, role, methods, annotation.fallback());
+        EventRoutes fallback = methods.toFallbacks(bean, role, annotation.fallback());
         Stream<MethodTransaction> transactions = ProjectionTarget.receivers(bean.type(), role, methods)
                 .flatMap(method -> MethodTransaction.of(bean, method).stream());
         ManagerCheck managers = new ManagerCheck(
                 child.name(),
-                Stream.concat(transactions, fallback.transactions()).toList());
+                Stream.concat(transactions, fallback.fallbacks().flatMap(one -> Stream.ofNullable(one.transaction())))
+                        .toList());
         BeanProjection projection =
                 BeanProjection.of(new BeanProjection.Declared(bean, role, methods, erasures, managers));
         if (!annotation.fallback().isEmpty()) {
             child = role == Role.TRANSACTIONAL
-                    ? child.fallback((event, cause, tx) -> fallback.call(projection.delegate(), event, cause, tx))
-                    : child.fallback((event, cause) -> fallback.call(projection.delegate(), event, cause, null));
+                    ? child.fallback(
+                            (event, cause, tx) -> fallback.fallBack(bean, projection.delegate(), event, cause, tx))
+                    : child.fallback(
+                            (event, cause) -> fallback.fallBack(bean, projection.delegate(), event, cause, null));
         }
         if (role != Role.TRANSACTIONAL) {
             if (annotation.transactionPerEvent()) {
@@ -60,7 +63,9 @@ record ProjectionDefinition(
 
     /** Obtains and checks the bean. */
     void resolve() {
-        fallback.check(projection.delegate());
+        Object instance = projection.delegate();
+        // Refuses a fallback that the bean's proxy cannot forward.
+        fallback.fallbacks().forEach(one -> one.invocableOn(bean, instance));
     }
 
     void checkManagers() {
