@@ -29,8 +29,6 @@ class DocumentsTest {
             "changing-streams.md",
             "cli.md",
             "console.md",
-            "document-operations.md",
-            "documents.md",
             "erasure.md",
             "history.md",
             "kafka-consumers.md",

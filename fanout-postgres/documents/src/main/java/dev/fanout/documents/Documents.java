@@ -68,6 +68,11 @@ import org.jspecify.annotations.Nullable;
  * <p>A child or queue instance with a filter mirrors the documents that match. If it has received a document, and the filter
  * rejects a later event of it, it receives such a tombstone with that event's version instead. {@link #partialChildren} do not.
  *
+ * <p>Declare the query's functions {@code stable}. With a volatile one, PostgreSQL computes every document to list the ids.
+ * An id such as {@code 'parcel-' || id} loads through its key if the outermost {@code select} computes it and the node's
+ * role may read the tables. All nodes need the same {@code IntervalStyle}, {@code bytea_output} and
+ * {@code extra_float_digits} if ids or documents contain such values. Floating-point ids need the default.
+ *
  * <h2>What fanout can derive</h2>
  *
  * <p>These rules concern only the id and the conditions that tie a table to it, not other filters or the document's
@@ -93,6 +98,24 @@ import org.jspecify.annotations.Nullable;
  * suggested index, not one on the plain cast. A trigger records whole columns, so move a key out of a large
  * {@code jsonb} value into a generated column.
  *
+ * <p>A lookup reads tables as the node's role, also behind a view, so a use that this role may not read is not derivable.
+ * Derivation is tested on PostgreSQL 15 to 19. On a later version, an unchanged definition keeps its stored lookups. A
+ * changed one is derived as far as possible, and a change to any remaining table refreshes all documents.
+ *
+ * <h2>Triggers</h2>
+ *
+ * <ul>
+ *   <li>After you rename or drop a compared column, a trigger records every written row. If it was a key column, each
+ *       write requests a complete refresh. If the trigger's owner loses its rights, writes succeed unrecorded, and one
+ *       refresh follows when the rights are back. Without fanout's schema, the triggers do nothing.
+ *   <li>{@code TRUNCATE}, a statement that changes over 500,000 keys, and attaching, detaching or dropping a partition
+ *       refresh all documents. While no resolver runs, such a refresh also replaces a backlog: above 100,000 changes
+ *       after five minutes, and any after a day.
+ *   <li>Partitioned and inherited tables get row triggers, so bulk statements on them are slower. Large (TOAST) values
+ *       that the query uses slow an update, because the trigger reads them to compare them.
+ *   <li>If {@code max_prepared_transactions} is above 0, a change can wait for one {@code pollInterval}.
+ * </ul>
+ *
  * <h2>Migrations</h2>
  *
  * <ul>
@@ -109,6 +132,8 @@ import org.jspecify.annotations.Nullable;
  *       new enum label, an empty partition or {@code ANALYZE}.
  *   <li>{@code VACUUM FULL} causes a refresh only on a partition or an unwatched table, where it looks like
  *       {@code TRUNCATE}, and once after a column that is read was added with a default.
+ *   <li>fanout yields to a migration: after waiting 200 ms for a table, it releases its locks and starts again. The server
+ *       logs each such timeout. A migration still waits for a running query, such as the listing of a refresh.
  * </ul>
  */
 public final class Documents {
@@ -318,6 +343,11 @@ public final class Documents {
      * them, and does not warn that they lack earlier documents. They receive only what their filter accepts, and no deletion
      * when a document leaves it.
      *
+     * <p>Any other self-gated child is backfilled, unless the stream has a history window. A rebuild replaces the backfill.
+     * If you cancel it, {@link DocumentStream#awaitApplied} times out until you rebuild the child. If it has a
+     * document, it receives its real deletion whatever its filter says, and a filter whose types exclude {@code <name>.saved}
+     * receives only real deletions. An audit accepts a partial child's stale documents.
+     *
      * @param children children of the documents' stream, or of a stream below it, in any process
      * @return the definition
      */
@@ -327,6 +357,8 @@ public final class Documents {
 
     /**
      * Lets the query read tables without triggers, or call functions that fanout cannot look into.
+     *
+     * <p>Also name a materialized view or a foreign table here. Refreshing a materialized view refreshes the documents.
      *
      * @param names tables that never change or that {@linkplain #events events} cover, and functions that read no other
      *     tables than the watched ones. The name {@code now} accepts that the query reads the clock
@@ -352,6 +384,8 @@ public final class Documents {
      * Installs missing and outdated triggers in {@link DocumentStream#open}, which needs a role that owns the tables. By
      * default you install {@link #triggerSql} yourself.
      *
+     * <p>This only widens a trigger, because another version may still need it. Run {@link #triggerSql} to narrow one.
+     *
      * @return the definition
      */
     public Documents installTriggers() {
@@ -363,6 +397,12 @@ public final class Documents {
      * counts as deleted, and a changed policy refreshes all documents within the {@linkplain #deletionLimit deletion
      * limit}. By default, fanout reads through a policy with a warning, and stops with an error once it finds a
      * hidden row.
+     *
+     * <p>With this option, fanout also watches the columns that policies read. A loader that sets a tenant on its own
+     * connection needs it. Without it, fanout looks for hidden rows in a sample of each filtered table, and scans the whole
+     * table before each batch of deletions. To avoid that, give the policy a true alternative that reads no column, as in
+     * {@code current_setting('app.tenant', true) is null or ...}. If a view's owner is filtered, the node's role needs
+     * {@code SELECT} on the table and the same policies, or fanout cannot test them and stops.
      *
      * @return the definition
      */
@@ -383,6 +423,8 @@ public final class Documents {
     /**
      * Sets how many documents one query loads. An ordinary change waits for at most one page of a refresh.
      * Unless you set this, a refresh of a query commits up to eight pages together while no change waits.
+     *
+     * <p>A lagging child must apply the committed pages before a new change, so a smaller size shortens that wait.
      *
      * @param documents 1 to 10,000; the default is 500
      * @return the definition
@@ -412,6 +454,10 @@ public final class Documents {
      * Sets the share of all documents that a refresh may delete without {@linkplain DocumentStream#confirmDeletions
      * confirmation}. It may always delete up to ten, unless no document would remain. A refresh by ids has no limit.
      *
+     * <p>Only a confirmation deletes a held document: changes, retries, repairs and cancelling do not. After a query has
+     * changed, deletions wait until its refresh has counted them. Exceptions are a document whose own row is gone, and
+     * changes of up to ten documents within the limit.
+     *
      * @param share 0 to 1; the default is 0.1, and 1 never asks
      * @return the definition
      * @throws IllegalArgumentException if the share is out of range
@@ -425,6 +471,9 @@ public final class Documents {
      * Sets the share of one connection's time for the sweep, which continuously compares the documents with the tables, and
      * repairs and reports what no trigger or event has recorded. It calls a {@linkplain #loader loader} for all documents, pass
      * after pass, so turn it off if those calls cost money.
+     *
+     * <p>The sweep waits while changes are unprocessed, a complete refresh or a deploy runs, or the refresher is paused. It
+     * deletes at the end of a pass, within the deletion limit. It publishes no erased, failing or held document.
      *
      * @param share 0 to 1, where 0 turns the sweep off; the default is 0.02
      * @return the definition

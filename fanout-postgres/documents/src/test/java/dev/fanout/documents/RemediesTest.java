@@ -42,7 +42,6 @@ class RemediesTest {
               left join translation t on t.product_id = p.id and t.code = l.code
               left join category c on c.id = p.category_id
             """;
-    // snippet: documents-breadcrumbs
     private static final String BREADCRUMBS = """
             select p.id, jsonb_build_object('breadcrumbs', (
                        with recursive up as (
@@ -52,7 +51,6 @@ class RemediesTest {
                        select jsonb_agg(name order by depth desc) from up)) as document
               from product p
             """;
-    // end
 
     private final TestDatabase database;
 
@@ -185,16 +183,13 @@ class RemediesTest {
     }
 
     private static Documents tree(Documents definition) {
-        // snippet: documents-tree
-        definition = definition.table("category", "id", """
+        return definition.table("category", "id", """
                 with recursive below (id) as (
                     select unnest(?::int[])
                     union
                     select c.id from category c join below on c.parent_id = below.id)
                 select id from product where category_id = any(array(select id from below))
                 """);
-        // end
-        return definition;
     }
 
     private void assertFollows(Documents definition, String expected, String... changes) {

@@ -69,10 +69,13 @@ class ShortExamplesTest {
 
     @Test
     void the_queries_run(TestDatabase database) throws IOException {
-        database.execute("create table product (id int primary key, name text)");
+        List<String> documents = texts("../reference/documents.md", "sql");
+        database.execute("create table brand (id int primary key, name text)");
+        database.execute("create table product (id int primary key, name text, brand_id int)");
+        database.execute(documents.get(0));
         var builder = Fanout.builder(PostgresStore.of(database.pool(4)));
         DocumentStream products = Documents.of("product")
-                .query("select id, name from product")
+                .view("product_document")
                 .installTriggers()
                 .declare(builder);
         try (var fanout = builder.build()) {
@@ -82,9 +85,8 @@ class ShortExamplesTest {
                     .until(() -> database.number("select count(*) from fanout.document_status where backfilled") == 1);
         }
 
-        for (String page : List.of("document-operations.md", "monitoring.md")) {
-            database.execute(Applications.block("reference/" + page, "sql"));
-        }
+        database.execute(documents.get(1));
+        database.execute(Applications.block("reference/monitoring.md", "sql"));
         assertThat(database.column("select reason from fanout.document_refreshes"))
                 .contains("request");
 
