@@ -15,6 +15,17 @@ import org.jspecify.annotations.Nullable;
  * <p>One node runs an audit. A pass reads all expected values and all keys of the store. Recent changes are checked ahead
  * of the pass, and between passes. A difference becomes a finding only if it is unchanged after the child has caught up
  * and the {@linkplain #grace(Duration) grace period} has passed.
+ *
+ * <ul>
+ *   <li>If an entity's newest event is filtered out, the audit expects the last one that the child applied. If it was
+ *       discarded, the outdated entry is a finding. So are the entities that a child lacks because it was attached at the
+ *       tail.
+ *   <li>Once a history window has removed a tombstone, the audit cannot tell a deletion from an erasure, and skips the row.
+ *   <li>With a source that returns content, name the entity whose events change the entry. A parked event of another entity
+ *       causes a finding.
+ *   <li>For documents, the audit skips unresolved changes, unfinished refreshes, failing documents and held deletions.
+ *   <li>During a rebuild in place the audit waits, and after any rebuild it starts a new pass.
+ * </ul>
  */
 public final class Audit {
 

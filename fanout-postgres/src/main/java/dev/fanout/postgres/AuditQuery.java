@@ -72,6 +72,10 @@ public final class AuditQuery {
      * Otherwise the child's projection receives the entity's last event again. In shadow mode, columns that are not named here
      * keep their values, or get their defaults.
      *
+     * <p>Generated columns and the {@link #versionColumn} count as supplied. So does a column that defaults to the current
+     * time or a sequence, unless the event has a field of that name. fanout cannot recognize that a delivery wrote the row
+     * on another server, or under a savepoint.
+     *
      * @param dataSource the database's primary
      * @param entityType the type of the entities whose ids the rows have
      * @param table the name as in SQL, optionally with a schema
@@ -161,6 +165,9 @@ public final class AuditQuery {
 
     /**
      * Returns the rows as the audited store of a projection that does not store its payloads unchanged.
+     *
+     * <p>If the projection changes a value before it stores it, such as rounding a price, make the same change here.
+     * Otherwise the repair is refused. A source's values are always trusted.
      *
      * @param content returns the content that a row has after an event, or null if there is then no row. It is used when the
      *     expected values are events or documents

@@ -25,7 +25,6 @@ class DocumentsTest {
     /** Remove a page from this list when it loses that section, and add none. */
     private static final List<String> PAGES_WITH_A_LIST_OF_EXCEPTIONS = List.of(
             "add-a-read-model.md",
-            "audit.md",
             "changing-streams.md",
             "cli.md",
             "console.md",

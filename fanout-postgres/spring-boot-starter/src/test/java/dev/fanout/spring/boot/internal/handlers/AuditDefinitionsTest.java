@@ -88,6 +88,44 @@ class AuditDefinitionsTest {
                 });
     }
 
+    @Test
+    void the_manuals_bean_finds_and_repairs_a_changed_price() {
+        database.execute("""
+                create table product (id int primary key, name text, price numeric);
+                create table product_copy (like product including all);
+                insert into product values (1, 'lamp', 10);
+                insert into product_copy values (1, 'lamp', 99)""");
+
+        runner().withUserConfiguration(ProductCopy.class)
+                .withPropertyValues("fanout.audits.productCopy.grace=50ms")
+                .run(context -> {
+                    Audits audits = context.getBean(Fanout.class).audits();
+                    await().atMost(TIMEOUT)
+                            .untilAsserted(() -> assertThat(audits.findings("productCopy", 10))
+                                    .extracting(Audits.Finding::fields)
+                                    .containsExactly(List.of("$.price")));
+
+                    audits.repair("productCopy", 1);
+
+                    await().atMost(TIMEOUT).until(() -> database.number("select price from product_copy") == 10);
+                });
+    }
+
+    static class ProductCopy {
+
+        // snippet: audit-table
+        @Bean
+        Audit productCopy(DataSource dataSource) {
+            String query = "select id, jsonb_build_object('name', name, 'price', price) as document from product";
+            return Audit.defaults()
+                    .source(AuditQuery.of(dataSource, "product", query).source())
+                    .store(AuditQuery.table(dataSource, "product", "product_copy")
+                            .columns("name", "price")
+                            .store());
+        }
+        // end
+    }
+
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
             fanout.audits.serach.grace=1s          | fanout.audits.serach matches no @FanoutProjection
