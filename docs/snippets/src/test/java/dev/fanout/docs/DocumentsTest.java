@@ -33,7 +33,6 @@ class DocumentsTest {
             "kafka-consumers.md",
             "kafka.md",
             "let-urgent-events-pass.md",
-            "opensearch.md",
             "publish-from-webflux.md",
             "rabbitmq.md",
             "rebuild-tables.md",

@@ -49,6 +49,11 @@ import org.opensearch.client.opensearch.OpenSearchClient;
  *
  * <p>A read first waits for the shards of an index that is less than 30 seconds old, up to the request timeout.
  *
+ * <p>Without {@link ChildSpec#latestOnly()}, each event of one entity takes a request, so that none overtakes a refused
+ * one. Tombstones stay, and a rebuild writes them again. To notice an emptied index, the sink keeps up to eight document
+ * ids in the mapping's {@code _meta.fanout}. Verification reports a document without the {@code fanout} fields, or with
+ * another id or routing, as {@code EXCESS} with the entity type {@code _document}, up to 1,000 per run.
+ *
  * <h2>Other writers and index features</h2>
  *
  * <ul>
@@ -57,6 +62,8 @@ import org.opensearch.client.opensearch.OpenSearchClient;
  *       After two or more rewrites by other writers, each event of that entity takes three requests, until a rebuild.
  *   <li>An ingest pipeline is supported, and the sink reads each write back. Tombstones skip the default pipeline. A
  *       pipeline that drops a document, or changes its id, routing or {@code fanout} fields, parks the entity.
+ *   <li>A pipeline or a model that is missing, unavailable or throttled is an outage. A missing or malformed field parks
+ *       its entity. After any other error of a pipeline, that entity is retried alone.
  *   <li>A filtered or disabled {@code _source} is supported. With it or a pipeline, {@code verify} also reports a
  *       harmless rewrite as {@code STALE}.
  *   <li>{@code build()} refuses required routing without {@link Builder#routing}, {@code "enabled": false} and data
@@ -484,6 +491,12 @@ public final class OpenSearchSink implements Projection, Inspectable<Projection>
         /**
          * Sets the mapping. The sink adds new fields to its index. Other changes need a rebuild, and the
          * status shows the advice {@code mapping_changed} meanwhile.
+         *
+         * <p>A new field under {@code "dynamic": false} also needs a rebuild if a document already holds it, or the index
+         * has 10,000 documents or more. The sink first tries a definition on an empty index, {@code <name>.g0.trial-*}. It
+         * gives a keyword such as {@code sku} the text subfield {@code sku.fanout} for searches that name no field, unless
+         * the live index already has the keyword, it has options such as a normalizer, or the mapping has over 250 fields
+         * or a lowered field limit.
          *
          * @param json the mapping, such as <code>{"properties": {...}}</code>, or a whole index definition with
          *     {@code mappings} and {@code settings}. Comments are allowed. The field {@code fanout} is reserved
