@@ -37,7 +37,6 @@ class DocumentsTest {
             "rabbitmq.md",
             "rebuild-tables.md",
             "rebuild.md",
-            "redis.md",
             "run-a-long-job.md",
             "run-every-night.md");
 

@@ -46,6 +46,10 @@ import redis.clients.jedis.exceptions.JedisDataException;
  *
  * <p>The sink is thread-safe. It does not close the client.
  *
+ * <p>If one address leads to the current master, the sink closes the pool's idle connections after {@code READONLY}, and
+ * the retry connects again. Verification scans the whole keyspace once per 250,000 entities. A database that was refused
+ * does not claim an emptied store until its process restarts.
+ *
  * <h2>Findings of an audit</h2>
  *
  * <ul>
@@ -383,6 +387,10 @@ public final class RedisSink implements Projection, Inventory, AuditedStore {
          *
          * <p>An event replaces or deletes a string that its key already holds. A key of another type, or one that another
          * entity has, parks the entity. After a change of the function, rebuild the child.
+         *
+         * <p>A key may contain a closing brace only if it has a hash tag. Verification reports a string that another
+         * program has changed or deleted as {@code STALE}, and each key of an earlier function as {@code EXCESS}, with the
+         * entity type {@code _key}.
          *
          * @param function a thread-safe function that always returns the same key for an entity, of 1 to 512 characters. It
          *     gets no payload, because a tombstone has none

@@ -27,10 +27,10 @@ import redis.clients.jedis.DefaultRedisCredentials;
 import redis.clients.jedis.HostAndPort;
 import redis.clients.jedis.Jedis;
 import redis.clients.jedis.JedisClientConfig;
+import redis.clients.jedis.RedisClient;
 import redis.clients.jedis.RedisCredentials;
 import redis.clients.jedis.SslOptions;
 import redis.clients.jedis.UnifiedJedis;
-import redis.clients.jedis.providers.PooledConnectionProvider;
 import redis.clients.jedis.providers.SentineledConnectionProvider;
 
 /** Tests the manual's client, with TLS and rotated credentials. Uses only what Jedis 7.4 and 8 have in common. */
@@ -177,8 +177,11 @@ class RedisConnectionTest {
         // snippet: redis-client
         ConnectionPoolConfig pool = new ConnectionPoolConfig();
         pool.setMaxWait(Duration.ofSeconds(5)); // the default waits indefinitely
-        var connections = new PooledConnectionProvider(new HostAndPort(host, port), config, pool);
-        UnifiedJedis redis = new UnifiedJedis(connections, config.getRedisProtocol()) {};
+        UnifiedJedis redis = RedisClient.builder()
+                .hostAndPort(host, port)
+                .clientConfig(config)
+                .poolConfig(pool)
+                .build();
         // end
         return redis;
     }

@@ -245,13 +245,48 @@ class RedisEngineTest {
                 .isEqualTo(json);
     }
 
+    @Test
+    void the_manuals_loop_restores_a_string_at_the_applications_own_key() throws Exception {
+        RedisSink sink = CacheConfiguration.withOwnKeys(client);
+        try (Fanout<Connection> fanout = engine(sink)) {
+            append(fanout, 1, 7);
+            Drained.await(fanout, TIMEOUT);
+            assertThat(client.ttl("asset:a0")).isBetween(1L, 3_600L);
+            assertThat(client.del("asset:a0")).isOne();
+
+            // snippet: verify-and-repair
+            Optional<String> next = Optional.of("");
+            while (next.isPresent()) {
+                Verified page = fanout.children().verify("asset-cache", sink, next.get());
+                for (Verified.Mismatch mismatch : page.mismatches()) {
+                    fanout.children().repair("asset-cache", sink, mismatch);
+                }
+                next = page.next();
+            }
+            // end
+
+            assertThat(client.get("asset:a0")).isEqualTo("7");
+        }
+    }
+
     static class CacheConfiguration {
 
+        static RedisSink withOwnKeys(UnifiedJedis redis) {
+            // snippet: redis-keys
+            return RedisSink.builder(redis, "assets")
+                    .key(entity -> "asset:" + entity.id())
+                    .ttl(Duration.ofHours(1))
+                    .build();
+            // end
+        }
+
+        // snippet: redis-spring
         @Bean
         @FanoutProjection(name = "asset-cache", stream = "assets", selfGated = true)
         RedisSink assetCache(UnifiedJedis redis) {
             return RedisSink.builder(redis, "assets").build();
         }
+        // end
     }
 
     private Fanout<Connection> engine(RedisSink sink) {
