@@ -30,8 +30,6 @@ class DocumentsTest {
             "console.md",
             "erasure.md",
             "history.md",
-            "kafka-consumers.md",
-            "kafka.md",
             "let-urgent-events-pass.md",
             "publish-from-webflux.md",
             "rabbitmq.md",

@@ -43,6 +43,10 @@ import org.jspecify.annotations.Nullable;
  * <p>The runner polls on a thread of its own. A projection that overrides the batch method starts with 16 events, and
  * its batches double while a call takes less than a quarter of the handler timeout. No call starts unless a commit
  * has succeeded within two thirds of {@code session.timeout.ms}, or of a shorter {@code max.poll.interval.ms}.
+ *
+ * <p>With {@code group.protocol=consumer}, the runner assumes the broker's default session of 45 seconds. A rebalance ends
+ * the running calls as {@link #close()} does, so nothing repeats. The runner commits past transaction markers and aborted
+ * records, but those that are written and deleted while it is down look like a loss.
  */
 public final class KafkaProjectionRunner implements AutoCloseable {
 
@@ -278,6 +282,11 @@ public final class KafkaProjectionRunner implements AutoCloseable {
          * Selects the generation of a projection that implements {@link Generations}. The runner calls {@link
          * Generations#open}, but never {@code activate} or {@code drop}. Give each generation its own consumer group.
          *
+         * <p>For a blue/green rebuild, start runners with a new group and the next number. If the topic no longer holds the
+         * history, rebuild the Kafka sink to publish it again; the new runners then report a possible loss until you
+         * restart them. When the new group has no lag, call {@code activate}. Close the old runners, then call {@code drop}
+         * for their generation.
+         *
          * @param number the generation; the default is 0, the projection itself
          * @return this builder
          */
@@ -298,6 +307,10 @@ public final class KafkaProjectionRunner implements AutoCloseable {
          * applied a later event of another entity in the partition. An {@link OutageException}, {@link
          * Outcome#retry} and {@link Outcome#unknown} never cause a copy, nor does a {@linkplain
          * dev.fanout.FailureKind#LIKELY_OUTAGE transient failure}.
+         *
+         * <p>The runner looks for such a later event only in its buffer, about two batches. A copy gets Spring for Apache
+         * Kafka's {@code kafka_dlt-original-*} and {@code kafka_dlt-exception-*} headers. Those and the log omit the values
+         * in SQL errors and in Jackson's messages.
          *
          * @param name an existing topic; by default there is none, and such a record blocks its partition
          * @return this builder

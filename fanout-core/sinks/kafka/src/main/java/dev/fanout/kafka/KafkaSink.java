@@ -56,6 +56,10 @@ import org.jspecify.annotations.Nullable;
  * its entities, so that the other topics continue.
  *
  * <p>Thread-safe. Close the sink after the engine.
+ *
+ * <p>A topic that is deleted while in use can delay its stream partition by the {@link Builder#timeout}, and a missing one
+ * delays it once for 3 seconds. Keep {@code batch.size} below the topic's {@code max.message.bytes}. Otherwise the client
+ * may retry until the timeout.
  */
 public final class KafkaSink implements Projection, AutoCloseable {
 
@@ -74,6 +78,9 @@ public final class KafkaSink implements Projection, AutoCloseable {
          * For values only: the JSON without members that are null or an empty array. Kafka Connect writes this with {@code JsonConverter},
          * {@code schemas.enable=false} and {@code table.expand.json.payload=true}. {@link KafkaRecords} cannot restore
          * the omitted members.
+         *
+         * <p>Like Debezium, it gives all objects in an array the same members. Unlike Debezium, it does not round decimals,
+         * and writes any payload as JSON, including an array.
          */
         EXPANDED_JSON
     }

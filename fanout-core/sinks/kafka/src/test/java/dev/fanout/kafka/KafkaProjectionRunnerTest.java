@@ -104,6 +104,7 @@ class KafkaProjectionRunnerTest {
             this.kafka = kafka;
         }
 
+        // snippet: kafka-runner-spring
         @Bean(initMethod = "start") // Spring also calls close()
         KafkaProjectionRunner searchRunner(Projection search) {
             return KafkaProjectionRunner.builder(kafka, "search")
@@ -111,6 +112,7 @@ class KafkaProjectionRunnerTest {
                     .selfGated(search)
                     .build();
         }
+        // end
     }
 
     @Test
