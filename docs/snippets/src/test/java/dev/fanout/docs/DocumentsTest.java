@@ -32,7 +32,6 @@ class DocumentsTest {
             "history.md",
             "let-urgent-events-pass.md",
             "publish-from-webflux.md",
-            "rabbitmq.md",
             "rebuild-tables.md",
             "rebuild.md",
             "run-a-long-job.md",

@@ -38,6 +38,11 @@ import java.util.stream.Stream;
  * full queue and refused credentials are outages, which park nothing. The sink declares no exchange and no queue.
  *
  * <p>Thread-safe. Close the sink after the engine.
+ *
+ * <p>If topic permissions forbid a key before any message was confirmed, or a key that they permitted, the engine retries,
+ * and parks the entity once another key passes or if it alone keeps failing. After an unexplained refusal, the sink resends
+ * each unconfirmed message alone. If the broker cannot decode an {@code x-amqp-1.0-*} header, the entity is parked, and you
+ * must discard the event.
  */
 public final class RabbitSink implements Projection, AutoCloseable {
 
