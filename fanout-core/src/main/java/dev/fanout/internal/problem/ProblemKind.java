@@ -115,7 +115,7 @@ public enum ProblemKind {
             child or record. The starter names a default stream after its entity type, such as `order`. A window on a handler's own stream has no effect while an included stream keeps everything.
             Remedy: Use the name that the problem suggests, or set the stream's `entities`."""),
     HIBERNATE_CACHE(Rule.ADVICE, """
-            A [loader](documents.md#a-loader-in-spring-boot) reads Hibernate's second-level cache, so its documents can be
+            A [loader](documents.md#build-documents-in-java) reads Hibernate's second-level cache, so its documents can be
             stale.
             Remedy: Set `CacheRetrieveMode.BYPASS` on sessions that you open and on queries that have their own
             cache mode, and find natural ids with a query. Then raise the `revision`."""),
@@ -257,7 +257,7 @@ public enum ProblemKind {
             Remedy: Fix the cause, which that process has logged."""),
     AUDIT_FINDINGS(Rule.ERROR, """
             The store has missing, different or excess entries, as after a manual edit or a forgotten `append`.
-            Remedy: [List them, find the cause and repair](audit.md#results)."""),
+            Remedy: [List them, find the cause and repair](audit.md#repair-the-findings)."""),
     AUDIT_FAILING(Rule.WARNING, """
             The source or store cannot be read, or no entry's expected content is known.
             Remedy: Fix the source or the connection. The audit retries."""),
@@ -283,7 +283,7 @@ public enum ProblemKind {
     DOCUMENT_TRIGGER(Rule.ERROR, """
             Documents can be stale, because triggers are missing, disabled or outdated, or their owner lacks
             privileges.
-            Remedy: [Install](document-operations.md#triggers) them with the SQL from `Documents.triggerSql`, enable them, or
+            Remedy: [Install](documents.md#triggers) them with the SQL from `Documents.triggerSql`, enable them, or
             make the owner an appender. A refresh follows."""),
     DOCUMENT_LEFTOVER(Rule.ADVICE, """
             A table has triggers that the definition no longer needs. The advice is withheld while another version
@@ -292,7 +292,7 @@ public enum ProblemKind {
             Remedy: Run the `drop function … cascade` that it gives, unless a named node, a planned deploy or a
             rollback needs the triggers."""),
     DOCUMENT_DEFINITION(Rule.ERROR, """
-            The definition no longer fits the database, or a [policy](document-operations.md#row-level-security) or missing
+            The definition no longer fits the database, or a [policy](documents.md#row-level-security) or missing
             privilege stops loading.
             Remedy: Correct the definition, the tables or the role."""),
     DOCUMENT_FAILED(Rule.ERROR, """
@@ -310,27 +310,27 @@ public enum ProblemKind {
             Each change scans a table, because a lookup has no index.
             Remedy: Create the index. For a derived lookup, the problem gives the statement."""),
     DOCUMENT_SCAN(Rule.ADVICE, """
-            Each change reads 10,000 rows or more of one table, to [load a document](documents.md#limits) or in a lookup.
+            Each change reads 10,000 rows or more of one table, to [load a document](documents.md#set-up) or in a lookup.
             Remedy: Create the index that the problem gives, or replace a grouped subquery with a lateral one."""),
     DOCUMENT_QUERY(Rule.ADVICE, """
             A subquery has a clause such as `LIMIT` that may span documents, or the query reads a table
             [recursively](documents.md#trees) and its lookup does not.
             Remedy: Check that your lookups find all that a change affects."""),
     DOCUMENT_VERSION(Rule.ADVICE, """
-            The server is [newer than this release knows](documents.md#what-fanout-can-derive), so only the sweep
+            The server is [newer than this release knows](documents.md#watch-tables), so only the sweep
             checks the derived lookups.
             Remedy: Upgrade fanout."""),
     DOCUMENT_FUNCTION(Rule.ADVICE, """
             Documents can be stale, because the query calls a function that may read other tables.
             Remedy: Watch those tables, and name the function in `unwatched`."""),
     DOCUMENT_POLICY(Rule.ADVICE, """
-            A table has [row-level security](document-operations.md#row-level-security), which can hide rows from a query, a
+            A table has [row-level security](documents.md#row-level-security), which can hide rows from a query, a
             lookup or a loader.
             Remedy: Check that the role sees every row to publish; if not, give it `BYPASSRLS` or a policy
             `using (true)`. Only then call `allowRowSecurity()`, because a hidden row then counts as deleted, and its
             document is deleted from the stores."""),
     DOCUMENT_DRIFT(Rule.WARNING, """
-            The [sweep](document-operations.md#the-sweep) found a difference that no recorded change explains. The warning
+            The [sweep](documents.md#the-sweep) found a difference that no recorded change explains. The warning
             ends after ten minutes and one pass without another.
             Remedy: Look for writes under `session_replication_role = replica`, a table that is not watched, a
             missing event, or an aggregate without `order by`."""),
@@ -346,7 +346,7 @@ public enum ProblemKind {
             Remedy: For a lock, wait for the transaction that holds it, or end it. Otherwise correct the query or the
             rows, or index the id."""),
     DOCUMENT_CHILD(Rule.ERROR, """
-            A child [lacks the documents](documents.md#add-or-filter-a-handler) from before it was attached.
+            A child [lacks the documents](documents.md#add-a-handler-later) from before it was attached.
             Remedy: Rebuild it, call `republish()`, or name it in `partialChildren`."""),
     DOCUMENT_ORPHANED(Rule.WARNING, """
             Triggers have recorded changes for over a minute, and `NAME.resolver` is not attached.
@@ -361,10 +361,10 @@ public enum ProblemKind {
             --beside`](opensearch.md#rebuild-and-verify)."""),
     METADATA_SEARCHED(Rule.ADVICE, """
             A search that names no field also matches the entity type and the tenant in the field `fanout`.
-            Remedy: Run `fanout rebuild CHILD --beside`, or [set the default fields](opensearch.md#search-without-fields)."""),
+            Remedy: Run `fanout rebuild CHILD --beside`, or [set the default fields](opensearch.md#search-the-index)."""),
     KEYWORDS_SEARCHED(Rule.ADVICE, """
             A `phrase_prefix` search that names no field fails on a keyword field.
-            Remedy: Set `lenient` in the query, or [change the default fields](opensearch.md#search-without-fields)."""),
+            Remedy: Set `lenient` in the query, or [change the default fields](opensearch.md#search-the-index)."""),
     KAFKA_PARTITIONS_ADDED(Rule.VARIES, """
             A compacted topic keeps deleted payloads, because added partitions have moved its keys. It is only a
             warning if the sink cannot check the topic.
