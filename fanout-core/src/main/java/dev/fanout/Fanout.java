@@ -609,7 +609,7 @@ public final class Fanout<T> implements AutoCloseable {
         Storage<T> store = engine.requireOpen();
         String name = Causes.storable(Objects.requireNonNull(subject, "subject"));
         ProblemKind.of(Objects.requireNonNull(kind, "kind"))
-                .ifPresent(known -> store.acceptedLosses().accept(kind, name));
+                .ifPresent(known -> store.lag().accept(kind, name));
         if (kind.equals(ProblemKind.FILTER_ROLLOUT.id())) {
             FilterRollout.resolve(store, name);
         }

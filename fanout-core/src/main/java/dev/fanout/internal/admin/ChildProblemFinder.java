@@ -40,7 +40,7 @@ final class ChildProblemFinder {
         Optional<Rebuild> rebuild = survey.layout().rebuilds().stream()
                 .filter(running -> running.child().equals(attachment.child()))
                 .findFirst()
-                .flatMap(store.history()::rebuild)
+                .flatMap(store.rebuilds()::rebuild)
                 .filter(running -> !running.state().isOver());
         boolean isStrict = live.stream().anyMatch(node -> Announcements.hasStrictOrder(node, attachment.declared()));
         ChildStatus child = new ChildStatus(attachment, partitions, rebuild, isStrict);

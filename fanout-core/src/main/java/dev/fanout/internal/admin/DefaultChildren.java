@@ -20,7 +20,7 @@ import dev.fanout.internal.store.Attachments;
 import dev.fanout.internal.store.Attachments.Stored;
 import dev.fanout.internal.store.Causes;
 import dev.fanout.internal.store.DeclarationChanges;
-import dev.fanout.internal.store.EventDiscards;
+import dev.fanout.internal.store.EventRequests;
 import dev.fanout.internal.store.Inclusions;
 import dev.fanout.internal.store.Layout;
 import dev.fanout.internal.store.Layout.Attachment;
@@ -245,7 +245,7 @@ public final class DefaultChildren<T> implements Children<T>, ParkedOperations {
         int partition = layout.stream(attachment.stream()).orElseThrow().partition(entity, layout.reading(attachment));
         // MUST come first: the retry may park the entity, and a requeue would then use up another attempt.
         engine.store().parked().request(attachment, Selection.of(entity), Action.REQUEUE);
-        engine.store().eventDiscards().request(attachment, partition, entity, EventDiscards.RETRY);
+        engine.store().eventRequests().request(attachment, partition, entity, EventRequests.RETRY);
         engine.changed();
     }
 
@@ -347,7 +347,7 @@ public final class DefaultChildren<T> implements Children<T>, ParkedOperations {
         // The layout is read second, so that it has the stream of a child that was registered meanwhile.
         List<Stored> all = attachments().all();
         Layout layout = engine.requireOpen().leases().survey().layout();
-        Map<Integer, Instant> pruned = engine.store().history().pruned();
+        Map<Integer, Instant> pruned = engine.store().pruning().pruned();
         CompactedStreams compacted = CompactedStreams.read(engine.store());
         return all.stream()
                 .map(stored -> child(stored, layout, pruned, compacted))

@@ -15,7 +15,7 @@ import dev.fanout.internal.store.Attachments;
 import dev.fanout.internal.store.DocumentFailure;
 import dev.fanout.internal.store.DocumentOperations;
 import dev.fanout.internal.store.DocumentWatch;
-import dev.fanout.internal.store.EventDiscards;
+import dev.fanout.internal.store.EventOutcomes;
 import dev.fanout.internal.store.FailureFacts;
 import dev.fanout.internal.store.History;
 import dev.fanout.internal.store.Layout;
@@ -278,7 +278,7 @@ public final class DefaultInspector implements Inspector, Diagnostics, DeliveryT
 
     @Override
     public DeliveryTrace.Fallbacks fallbacks(String child, Parked.Position before, int limit, int countLimit) {
-        EventDiscards outcomes = engine.requireOpen().eventDiscards();
+        EventOutcomes outcomes = engine.requireOpen().eventOutcomes();
         Optional<Attachment> attachment =
                 engine.requireOpen().leases().survey().layout().attachment(child);
         long count =

@@ -22,7 +22,7 @@ import dev.fanout.internal.json.JsonbValidator;
 import dev.fanout.internal.runtime.ArgumentChecks;
 import dev.fanout.internal.runtime.SanitizingLogger;
 import dev.fanout.internal.store.Attachments;
-import dev.fanout.internal.store.BoundedUnparking;
+import dev.fanout.internal.store.Blocks;
 import dev.fanout.internal.store.Claims.DeadItem;
 import dev.fanout.internal.store.Claims.DeadSelection;
 import dev.fanout.internal.store.Claims.InstanceQueue;
@@ -159,7 +159,7 @@ public final class DefaultQueue implements Queue, DeadItemOperations {
         @Override
         public List<ParkedEntity> list(int limit) {
             List<ParkedEntity> parked =
-                    queues().blocks().parked(name, instance.tenant(), instance.id(), checkLimit(limit));
+                    engine.requireOpen().blocks().parked(name, instance.tenant(), instance.id(), checkLimit(limit));
             checkKnown(parked);
             return parked;
         }
@@ -190,7 +190,7 @@ public final class DefaultQueue implements Queue, DeadItemOperations {
         }
 
         private long unparkUntil(Optional<EntityRef> entity, Instant until, long discards) {
-            BoundedUnparking blocks = engine.requireOpen().boundedUnparking();
+            Blocks blocks = engine.requireOpen().blocks();
             long entities = blocks.unparkUntil(name, instance.tenant(), instance.id(), entity, until, discards);
             if (entities == 0) {
                 requireKnown();
@@ -199,7 +199,7 @@ public final class DefaultQueue implements Queue, DeadItemOperations {
         }
 
         private long unpark(Optional<EntityRef> entity, Action wish) {
-            long entities = queues().blocks().unpark(name, instance.tenant(), instance.id(), entity, wish);
+            long entities = engine.requireOpen().blocks().unpark(name, instance.tenant(), instance.id(), entity, wish);
             if (entities == 0) {
                 requireKnown();
             }

@@ -19,9 +19,10 @@ import dev.fanout.internal.runtime.ArgumentChecks;
 import dev.fanout.internal.runtime.AsyncCalls;
 import dev.fanout.internal.store.Attachments;
 import dev.fanout.internal.store.DocumentOperations;
-import dev.fanout.internal.store.History;
 import dev.fanout.internal.store.Layout;
 import dev.fanout.internal.store.Platform;
+import dev.fanout.internal.store.Pruning;
+import dev.fanout.internal.store.RebuildRecords;
 import dev.fanout.internal.store.RebuildRequests;
 import dev.fanout.internal.store.RebuildRequests.Answer;
 import dev.fanout.internal.store.Storage;
@@ -71,11 +72,11 @@ public final class DefaultRebuilds<T> implements Rebuilds<T> {
         Storage<T> store = engine.requireOpen();
         var planner = new RebuildPlanner<>(
                 store, engine.engineConfig(), engine.services().childRegistry());
-        store.history().begin(planner.order(child, how));
+        store.rebuilds().begin(planner.order(child, how));
         planner.permitTakeover(child, how);
         planner.expectOrder(child);
         engine.changed();
-        return store.history().latest(child).orElseThrow();
+        return store.rebuilds().latest(child).orElseThrow();
     }
 
     private static Set<Option> optionSet(Option... options) {
@@ -92,7 +93,7 @@ public final class DefaultRebuilds<T> implements Rebuilds<T> {
                     "timeout " + timeout + " of a rebuild request; use more than zero and at most one day");
         }
         engine.engineConfig().beforeWait().run();
-        History history = known(child);
+        RebuildRecords rebuilds = known(child);
         Platform platform = engine.store().platform();
         RebuildRequests.Request request =
                 new RebuildRequests.Request(new UUID(platform.random(), platform.random()), child, how);
@@ -105,7 +106,7 @@ public final class DefaultRebuilds<T> implements Rebuilds<T> {
             throw new StartRefusedException(refusal.get());
         }
         engine.changed();
-        return history.latest(child).orElseThrow();
+        return rebuilds.latest(child).orElseThrow();
     }
 
     private Optional<Answer> awaitAnswer(UUID request, Duration timeout) {
@@ -173,7 +174,7 @@ public final class DefaultRebuilds<T> implements Rebuilds<T> {
     /** Keeps waiting through a database outage. */
     private Optional<Rebuild> pollLatest(String child, Optional<Rebuild> last) {
         try {
-            return engine.requireOpen().history().latest(child);
+            return engine.requireOpen().rebuilds().latest(child);
         } catch (StoreUnavailableException away) {
             return last;
         }
@@ -208,7 +209,7 @@ public final class DefaultRebuilds<T> implements Rebuilds<T> {
 
     @Override
     public Optional<HistoryPolicy> historyPolicy(String stream) {
-        return Optional.ofNullable(policies().policies().get(streamNumber(stream)));
+        return Optional.ofNullable(pruning().policies().get(streamNumber(stream)));
     }
 
     @Override
@@ -221,7 +222,7 @@ public final class DefaultRebuilds<T> implements Rebuilds<T> {
                 .ifPresent(reason -> {
                     throw new IllegalArgumentException(reason);
                 });
-        policies().setPolicy(number, policy);
+        pruning().setPolicy(number, policy);
     }
 
     @Override
@@ -270,8 +271,8 @@ public final class DefaultRebuilds<T> implements Rebuilds<T> {
         return stored.orElseThrow();
     }
 
-    private History policies() {
-        return engine.requireOpen().history();
+    private Pruning pruning() {
+        return engine.requireOpen().pruning();
     }
 
     private int streamNumber(String stream) {
@@ -284,7 +285,7 @@ public final class DefaultRebuilds<T> implements Rebuilds<T> {
                 .no();
     }
 
-    private History known(String child) {
+    private RebuildRecords known(String child) {
         Objects.requireNonNull(child, "child");
         Storage<T> store = engine.requireOpen();
         List<Attachments.Stored> all = store.attachments().all();
@@ -294,6 +295,6 @@ public final class DefaultRebuilds<T> implements Rebuilds<T> {
                     all.stream().map(stored -> stored.attachment().child()).toList(),
                     "in the database: check the name");
         }
-        return store.history();
+        return store.rebuilds();
     }
 }

@@ -12,12 +12,12 @@ import dev.fanout.Status.State;
 import dev.fanout.internal.cluster.NodeCapabilities;
 import dev.fanout.internal.problem.ProblemKind;
 import dev.fanout.internal.ratelimit.ThrottledChildren;
-import dev.fanout.internal.store.CrashNotes;
 import dev.fanout.internal.store.FailureFacts.FailedEvent;
 import dev.fanout.internal.store.FailureFacts.Failure;
 import dev.fanout.internal.store.FailureFacts.Kind;
 import dev.fanout.internal.store.Layout.Attachment;
 import dev.fanout.internal.store.Lease;
+import dev.fanout.internal.store.Leases;
 import dev.fanout.internal.store.Leases.Node;
 import dev.fanout.internal.store.Leases.Survey;
 import dev.fanout.internal.store.Storage;
@@ -126,7 +126,7 @@ final class DeliveryProblemFinder {
                         .flatMap(failure -> Stream.ofNullable(failure.event()))
                         .anyMatch(event ->
                                 store.cursors().gate(attachment, event.entity()).version() < event.version()
-                                        && store.eventDiscards().discards(attachment).stream()
+                                        && store.eventRequests().requests(attachment).stream()
                                                 .noneMatch(discard -> discard.accepted()
                                                         && discard.entity().equals(event.entity())
                                                         && discard.version() == event.version()));
@@ -200,12 +200,12 @@ final class DeliveryProblemFinder {
     }
 
     private boolean isIsolated(ChildStatus child) {
-        CrashNotes notes = store.crashNotes();
+        Leases notes = store.leases();
         return !Set.of("STREAM", "QUEUE").contains(child.attachment().kind())
                 && survey.leases().stream()
                         .filter(held -> held.resource().startsWith("child/" + child.name() + "/"))
                         .map(held -> new Lease(held.resource(), held.node().orElse(0), held.token()))
-                        .anyMatch(lease -> notes.crashes(lease).deaths() >= CrashNotes.DEATHS_TO_ISOLATE);
+                        .anyMatch(lease -> notes.crashes(lease).deaths() >= Leases.DEATHS_TO_ISOLATE);
     }
 
     /** Ignores a failure from before the backlog, unless an entity is parked, which can wait hours for its next attempt. */

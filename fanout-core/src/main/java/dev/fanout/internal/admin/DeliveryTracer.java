@@ -133,7 +133,7 @@ final class DeliveryTracer {
         }
         long applied = gate.version();
         // MUST follow the gate, which is stored with a fallback's outcome.
-        List<EventOutcome> outcomes = new ArrayList<>(store.eventDiscards().outcomes(child, routed.entityNo()));
+        List<EventOutcome> outcomes = new ArrayList<>(store.eventOutcomes().outcomes(child, routed.entityNo()));
         // A new owner may have delivered a discarded event once more.
         outcomes.removeIf(one -> one.version() == applied && one.state() == EventOutcome.State.DISCARDED);
         State state = state(child, gate, version, waiting);
@@ -154,7 +154,7 @@ final class DeliveryTracer {
         }
         boolean queue = child.kind().equals(ChildSpec.Kind.QUEUE.name());
         if (detailed && queue) {
-            outcomes.addAll(store.eventDiscards().itemStates(child.child(), routed.entityNo()));
+            outcomes.addAll(store.eventOutcomes().itemStates(child.child(), routed.entityNo()));
         }
         Delivery delivery = new Delivery(child.child(), applied, state);
         deliveries.put(child.child(), new DeliveryTrace(delivery, queue, next <= version ? next : 0, outcomes));

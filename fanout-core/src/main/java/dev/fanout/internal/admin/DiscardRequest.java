@@ -5,8 +5,8 @@ import dev.fanout.ChildSpec;
 import dev.fanout.Children.DiscardResult;
 import dev.fanout.EntityRef;
 import dev.fanout.internal.runtime.AsyncCalls;
-import dev.fanout.internal.store.EventDiscards;
-import dev.fanout.internal.store.EventDiscards.Discard;
+import dev.fanout.internal.store.EventRequests;
+import dev.fanout.internal.store.EventRequests.Request;
 import dev.fanout.internal.store.FailureFacts;
 import dev.fanout.internal.store.Layout;
 import dev.fanout.internal.store.Layout.Attachment;
@@ -22,9 +22,9 @@ record DiscardRequest(Storage<?> store, Attachment attachment, EntityRef entity,
     private static final long POLL_NANOS = Duration.ofMillis(100).toNanos();
 
     DiscardResult submit(Duration timeout) {
-        EventDiscards discards = store.eventDiscards();
+        EventRequests discards = store.eventRequests();
         Layout layout = store.leases().survey().layout();
-        if (find(discards).filter(Discard::accepted).isPresent()) {
+        if (find(discards).filter(Request::accepted).isPresent()) {
             return DiscardResult.DISCARDED;
         }
         if (isApplied()) {
@@ -39,12 +39,12 @@ record DiscardRequest(Storage<?> store, Attachment attachment, EntityRef entity,
         return FailureFacts.hung(store, attachment, entity, version) ? DiscardResult.PENDING : await(discards, timeout);
     }
 
-    private DiscardResult await(EventDiscards discards, Duration timeout) {
+    private DiscardResult await(EventRequests discards, Duration timeout) {
         Platform platform = store.platform();
         long end = platform.nanoTime() + AsyncCalls.nanos(timeout);
         boolean interrupted = false;
         try {
-            for (Optional<Discard> found = find(discards); found.isPresent(); found = find(discards)) {
+            for (Optional<Request> found = find(discards); found.isPresent(); found = find(discards)) {
                 long left = interrupted ? 0 : end - platform.nanoTime();
                 if (found.get().accepted()) {
                     return DiscardResult.DISCARDED;
@@ -67,7 +67,7 @@ record DiscardRequest(Storage<?> store, Attachment attachment, EntityRef entity,
     }
 
     /** A queue's gate passes an event when it is enqueued, and says nothing about its consumers. */
-    private DiscardResult discardItems(EventDiscards discards, Duration timeout) {
+    private DiscardResult discardItems(EventRequests discards, Duration timeout) {
         if (!attachment.kind().equals(ChildSpec.Kind.QUEUE.name())) {
             return DiscardResult.APPLIED;
         }
@@ -93,8 +93,8 @@ record DiscardRequest(Storage<?> store, Attachment attachment, EntityRef entity,
         return result;
     }
 
-    private Optional<Discard> find(EventDiscards discards) {
-        return discards.discards(attachment).stream()
+    private Optional<Request> find(EventRequests discards) {
+        return discards.requests(attachment).stream()
                 .filter(discard -> discard.entity().equals(entity) && discard.version() == version)
                 .findAny();
     }

@@ -7,9 +7,9 @@ import dev.fanout.StreamSpec;
 import dev.fanout.internal.problem.IncompleteRebuilds;
 import dev.fanout.internal.retention.HistoryDependents;
 import dev.fanout.internal.runtime.SanitizingLogger;
-import dev.fanout.internal.store.History;
-import dev.fanout.internal.store.History.Pruned;
 import dev.fanout.internal.store.Layout.Rebuilding;
+import dev.fanout.internal.store.Pruning;
+import dev.fanout.internal.store.Pruning.Pruned;
 import dev.fanout.internal.store.Storage;
 import java.time.Duration;
 import java.time.Instant;
@@ -36,11 +36,11 @@ public final class HistoryPruning {
      * @throws HistoryNeededException if children need the events and {@code forced} is false
      */
     public long run(Duration olderThan, boolean forced) {
-        History history = store.history();
+        Pruning pruning = store.pruning();
         Duration age = olderThan.compareTo(StreamSpec.LONGEST_RETENTION) > 0 ? StreamSpec.LONGEST_RETENTION : olderThan;
         Instant before = store.retention().now().minus(age);
         HistoryDependents dependents = HistoryDependents.read(store);
-        Set<String> needing = dependents.needing(history.prunable(dependents.streams(), before));
+        Set<String> needing = dependents.needing(pruning.prunable(dependents.streams(), before));
         if (!needing.isEmpty() && !forced) {
             throw new HistoryNeededException(needing);
         }
@@ -65,7 +65,7 @@ public final class HistoryPruning {
     /** Prunes one batch, and reports the backfills that overlap it: a rebuild checks the history only when it starts. */
     private Pruned prune(Instant before, long after, Set<String> needing) {
         Set<Rebuilding> overlapping = new LinkedHashSet<>(backfills(needing));
-        Pruned batch = store.history().prune(before, after, BATCH_SIZE);
+        Pruned batch = store.pruning().prune(before, after, BATCH_SIZE);
         if (batch.events() > 0) {
             overlapping.addAll(backfills(needing));
             overlapping.forEach(rebuild -> IncompleteRebuilds.report(

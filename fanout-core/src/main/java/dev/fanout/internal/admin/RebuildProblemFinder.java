@@ -104,7 +104,7 @@ final class RebuildProblemFinder {
         return latest.state().isOver()
                 && store.attachments().all().stream()
                         .anyMatch(stored -> stored.attachment().child().equals(child) && stored.needsRebuild())
-                && store.history().latest(child).flatMap(Rebuild::ended).equals(latest.ended());
+                && store.rebuilds().latest(child).flatMap(Rebuild::ended).equals(latest.ended());
     }
 
     Optional<Problem> incomplete(ChildStatus child) {
@@ -120,7 +120,7 @@ final class RebuildProblemFinder {
                     firstLine(child.rebuild().get().toString()),
                     "Its store is incomplete until the rebuild ends: see `fanout rebuild --follow " + name + "`."));
         }
-        Optional<Rebuild> latest = store.history().latest(name);
+        Optional<Rebuild> latest = store.rebuilds().latest(name);
         if (latest.filter(rebuild -> !isStillIncomplete(name, rebuild)).isPresent()) {
             return Optional.empty();
         }

@@ -76,7 +76,7 @@ public final class StreamDeletion<T> {
                         == 1)
                 .filter(own -> engine.engineConfig().streams().stream()
                         .noneMatch(spec -> spec.name().equals(own.name())))
-                .filter(own -> !engine.store().history().policies().containsKey(own.no()))
+                .filter(own -> !engine.store().pruning().policies().containsKey(own.no()))
                 .forEach(own -> delete(own.name()));
     }
 

@@ -37,7 +37,7 @@ public final class TenantEventReader {
         Storage<?> store = engine.requireOpen();
         Settings settings = engine.engineConfig().settings();
         int no = numbering(stream).no();
-        List<Event> stored = store.tenants().read(no, tenant, after, settings.slabRecords(), settings.slabBytes());
+        List<Event> stored = store.log().readTenant(no, tenant, after, settings.slabRecords(), settings.slabBytes());
         return upcast(new WithdrawnEvents(store).of(Reader.stream(no), stored));
     }
 

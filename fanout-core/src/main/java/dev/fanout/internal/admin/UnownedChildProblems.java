@@ -7,10 +7,10 @@ import dev.fanout.ChildSpec;
 import dev.fanout.Status;
 import dev.fanout.Status.Problem;
 import dev.fanout.internal.problem.ProblemKind;
-import dev.fanout.internal.store.History;
 import dev.fanout.internal.store.Layout.Attachment;
 import dev.fanout.internal.store.Leases.Node;
 import dev.fanout.internal.store.Leases.Survey;
+import dev.fanout.internal.store.RebuildRecords;
 import dev.fanout.internal.store.Storage;
 import dev.fanout.internal.topology.Announcements;
 import java.util.List;
@@ -102,9 +102,9 @@ final class UnownedChildProblems {
 
     /** Children of one release have the same value, and neither can be the other's new name. */
     private long lastEntityAtStart(String child) {
-        return store.history()
+        return store.rebuilds()
                 .beginning(child)
-                .map(History.Beginning::lastEntity)
+                .map(RebuildRecords.Beginning::lastEntity)
                 .orElse(0L);
     }
 }

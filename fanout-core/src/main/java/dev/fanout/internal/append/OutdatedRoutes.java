@@ -8,9 +8,9 @@ import dev.fanout.internal.error.CauseChain;
 import dev.fanout.internal.problem.ProblemKind;
 import dev.fanout.internal.problem.RemedyText;
 import dev.fanout.internal.runtime.AsyncCalls;
-import dev.fanout.internal.store.AcceptedLosses;
 import dev.fanout.internal.store.Causes;
 import dev.fanout.internal.store.Inclusions;
+import dev.fanout.internal.store.Lag;
 import dev.fanout.internal.store.Layout;
 import dev.fanout.internal.store.Storage;
 import dev.fanout.internal.store.StoredCauses;
@@ -82,7 +82,7 @@ public final class OutdatedRoutes {
 
     /** Reports that a stream lacks events that went to others, unless an operator has accepted that for all its children. */
     public void report(Layout.Stream missed, String type, List<Layout.Stream> others) {
-        AcceptedLosses losses = store.acceptedLosses();
+        Lag losses = store.lag();
         if (!losses.acceptsUnrouted(missed.no(), type) && !extendReport(losses, missed, type, others)) {
             store.lag().report(problem(store, missed, Set.of(type), names(others)), ProblemKind.UNTIL_RESOLVED);
         }
@@ -93,7 +93,7 @@ public final class OutdatedRoutes {
      *
      * @return false if the cause has no room for the type
      */
-    private boolean extendReport(AcceptedLosses losses, Layout.Stream missed, String type, List<Layout.Stream> others) {
+    private boolean extendReport(Lag losses, Layout.Stream missed, String type, List<Layout.Stream> others) {
         Set<String> types = new TreeSet<>(Set.of(type));
         Set<String> streams = new TreeSet<>(names(others));
         while (true) {

@@ -101,7 +101,7 @@ public final class AppliedProbe {
 
     /** Checks the store, because the rebuild in the cached layout may have ended. */
     private boolean isBackfilling(Layout.Rebuilding rebuild) {
-        return store.history()
+        return store.rebuilds()
                 .rebuild(rebuild)
                 .filter(now -> !now.state().isOver())
                 .isPresent();

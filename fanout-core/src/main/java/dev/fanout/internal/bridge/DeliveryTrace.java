@@ -5,8 +5,8 @@ import dev.fanout.EntityRef;
 import dev.fanout.Inspector;
 import dev.fanout.Inspector.Delivery;
 import dev.fanout.Inspector.Delivery.State;
-import dev.fanout.internal.store.EventDiscards;
 import dev.fanout.internal.store.EventOutcome;
+import dev.fanout.internal.store.EventOutcomes;
 import dev.fanout.internal.store.FailureFacts;
 import dev.fanout.internal.store.Parked;
 import java.util.Comparator;
@@ -29,7 +29,7 @@ public record DeliveryTrace(Delivery delivery, boolean queue, long nextVersion, 
     private static final Comparator<EventOutcome> MOST_URGENT = Comparator.comparing(EventOutcome::state);
 
     /** A page of a child's fallbacks, and their number up to a limit. */
-    public record Fallbacks(long count, List<EventDiscards.Fallback> page) {}
+    public record Fallbacks(long count, List<EventOutcomes.Fallback> page) {}
 
     /** An inspector that knows the details. */
     public interface Source {
@@ -38,7 +38,7 @@ public record DeliveryTrace(Delivery delivery, boolean queue, long nextVersion, 
         /** Returns {@link FailureFacts#read} for a child; empty if it is not attached. */
         List<FailureFacts.Failure> failures(String child);
 
-        /** Returns {@link EventDiscards#fallbacks} for a child; none if it is not attached. */
+        /** Returns {@link EventOutcomes#fallbacks} for a child; none if it is not attached. */
         Fallbacks fallbacks(String child, Parked.Position before, int limit, int countLimit);
     }
 

@@ -79,7 +79,7 @@ final class UnroutedEventMonitor {
                 && layout.stream(partition.stream())
                         .filter(other -> other.entityTypes().contains(type))
                         .isPresent()
-                && store.logProbes().hasUnroutedEntities(partition, from, to, Set.of(type), own.no(), since)
+                && store.log().hasUnroutedEntities(partition, from, to, Set.of(type), own.no(), since)
                 && !Inclusions.roots(own.no(), Inclusions.sources(store)).contains(partition.stream())) {
             var others = layout.stream(partition.stream()).stream().toList();
             routes.report(own, type, others);
@@ -102,7 +102,7 @@ final class UnroutedEventMonitor {
                 || Collections.disjoint(other.entityTypes(), handler.entityTypes())) {
             return;
         }
-        if (store.logProbes().hasUnrouted(partition, from, to, types, own.no(), since)) {
+        if (store.log().hasUnrouted(partition, from, to, types, own.no(), since)) {
             String cause = "the handler has missed events that a process appended to stream '" + other.name()
                     + "' but not to '" + own.name()
                     + "', since " + since.truncatedTo(ChronoUnit.SECONDS)

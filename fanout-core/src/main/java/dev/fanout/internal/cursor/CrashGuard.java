@@ -11,7 +11,7 @@ import dev.fanout.internal.dispatch.Slot;
 import dev.fanout.internal.dispatch.Window;
 import dev.fanout.internal.runtime.Deadline;
 import dev.fanout.internal.runtime.SanitizingLogger;
-import dev.fanout.internal.store.CrashNotes;
+import dev.fanout.internal.store.Leases;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
@@ -24,7 +24,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds and parks an event that kills its process. The store counts the deaths of a partition's owners ({@link CrashNotes}).
+ * Finds and parks an event that kills its process. The store counts the deaths of a partition's owners ({@link Leases}).
  * The <em>suspects</em> are the events that a dead owner may have reached, and an owner that passes them resets the count.
  *
  * <p>After two deaths the partition is <em>isolated</em>: it runs one event at a time, with a stored note around each call.
@@ -75,7 +75,7 @@ final class CrashGuard {
     private final int threads;
     private final boolean strictOrder;
     private final Duration timeout;
-    private final @Nullable CrashNotes notes;
+    private final @Nullable Leases notes;
     private final AtomicReference<@Nullable Deadline> nodeSuspect;
     private final Deadline lastCallDelay;
     private final Map<String, Integer> crashes = new ConcurrentHashMap<>();
@@ -104,7 +104,7 @@ final class CrashGuard {
         this.threads = mode.target().threads();
         this.timeout = timeout;
         this.strictOrder = strictOrder;
-        this.notes = mode.callsProjection() ? partition.storage().crashNotes() : null;
+        this.notes = mode.callsProjection() ? partition.storage().leases() : null;
         this.nodeSuspect = nodeSuspect;
         this.lastCallDelay =
                 new Deadline(partition.now(), partition.settings().leaseLength().multipliedBy(2));
@@ -113,11 +113,11 @@ final class CrashGuard {
     /** Reads the lease's record, once. MUST precede the first call. */
     void load() {
         if (notes != null && !loaded) {
-            CrashNotes.Crashes stored = notes.crashes(partition.lease());
+            Leases.Crashes stored = notes.crashes(partition.lease());
             stored.events().forEach(event -> crashes.merge(event, 1, Integer::sum));
             deaths = stored.deaths();
             loaded = true;
-            if (deaths >= CrashNotes.DEATHS_TO_ISOLATE) {
+            if (deaths >= Leases.DEATHS_TO_ISOLATE) {
                 String resource = partition.lease().resource();
                 LOG.info("resource={} delivers single events for a while, after deaths={}", resource, deaths);
             }
@@ -159,7 +159,7 @@ final class CrashGuard {
 
     /** A requeued culprit isolates the partition at once. */
     boolean isIsolated() {
-        return deaths >= CrashNotes.DEATHS_TO_ISOLATE
+        return deaths >= Leases.DEATHS_TO_ISOLATE
                 || (!crashes.isEmpty() && crashes.keySet().stream().anyMatch(this::isRedelivered));
     }
 
@@ -217,7 +217,7 @@ final class CrashGuard {
             delay = isEarly ? lastCallDelay : new Deadline(partition.now(), POLL);
             return DeliveryResult.NOT_CALLED;
         }
-        CrashNotes store = Objects.requireNonNull(notes);
+        Leases store = Objects.requireNonNull(notes);
         try {
             store.openNote(partition.lease(), event);
             openNotes.put(event, Thread.currentThread());

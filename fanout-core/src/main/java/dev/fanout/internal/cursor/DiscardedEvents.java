@@ -6,8 +6,8 @@ import dev.fanout.internal.delivery.Disposition;
 import dev.fanout.internal.delivery.OwnedPartition;
 import dev.fanout.internal.dispatch.Window;
 import dev.fanout.internal.store.Cursors.Gate;
-import dev.fanout.internal.store.EventDiscards;
-import dev.fanout.internal.store.EventDiscards.Discard;
+import dev.fanout.internal.store.EventRequests;
+import dev.fanout.internal.store.EventRequests.Request;
 import dev.fanout.internal.store.FailureFacts;
 import dev.fanout.internal.store.Layout.Attachment;
 import dev.fanout.internal.store.LogRecord;
@@ -25,7 +25,7 @@ import java.util.function.Predicate;
  * {@link Window} as discarded, from the log, the history or the parked events, and so get no call.
  *
  * <p>A request is accepted only while the window holds nothing of its entity. No call can then apply the event, and none has.
- * A request for {@link EventDiscards#RETRY} only ends the entity's wait. Only {@link #request} may be called from other threads.
+ * A request for {@link EventRequests#RETRY} only ends the entity's wait. Only {@link #request} may be called from other threads.
  */
 final class DiscardedEvents {
 
@@ -36,7 +36,7 @@ final class DiscardedEvents {
     private final Window window;
     private final PendingRetries retries;
     private final Attachment attachment;
-    private final EventDiscards store;
+    private final EventRequests store;
     private final Set<Key> accepted = new HashSet<>();
 
     /** Initially true, because an earlier owner may have accepted a request. */
@@ -50,7 +50,7 @@ final class DiscardedEvents {
         this.window = window;
         this.retries = retries;
         this.attachment = partition.attachment();
-        this.store = partition.storage().eventDiscards();
+        this.store = partition.storage().eventRequests();
         this.readAt = partition.now();
     }
 
@@ -77,7 +77,7 @@ final class DiscardedEvents {
         }
         readAt = partition.now();
         try {
-            for (Discard discard : store.discards(attachment)) {
+            for (Request discard : store.requests(attachment)) {
                 if (discard.accepted() || (discard.partition() == cursor.partition() && accepts(discard, onRequeue))) {
                     accepted.add(new Key(discard.entityNo(), discard.version()));
                     if (retries.contains(discard.entityNo(), discard.version())) {
@@ -98,8 +98,8 @@ final class DiscardedEvents {
                         >= partition.settings().reconcileInterval().toNanos();
     }
 
-    private boolean accepts(Discard discard, Runnable onRequeue) {
-        if (discard.version() == EventDiscards.RETRY) {
+    private boolean accepts(Request discard, Runnable onRequeue) {
+        if (discard.version() == EventRequests.RETRY) {
             store.remove(attachment, discard);
             retries.retryNow(discard.entityNo());
             return false;

@@ -234,7 +234,7 @@ final class RetryScheduleWorker implements Worker, RetryScheduler {
         }
         List<InstanceEntity> due =
                 retries.takeWaitingInstanceEntities(queue.child(), schedule, FailurePolicy.STALE_AFTER, counts, limit);
-        due.forEach(one -> store.boundedUnparking().unparkOnSchedule(queue.child(), one.instance(), one.entity()));
+        due.forEach(one -> store.blocks().unparkOnSchedule(queue.child(), one.instance(), one.entity()));
         return due.size();
     }
 
@@ -254,7 +254,7 @@ final class RetryScheduleWorker implements Worker, RetryScheduler {
             ofInstances = retries.takeDueInstanceEntities(child, schedule, INSTANCE_BATCH_SIZE);
         }
         for (InstanceEntity due : ofInstances) {
-            store.boundedUnparking().unparkOnSchedule(child, due.instance(), due.entity());
+            store.blocks().unparkOnSchedule(child, due.instance(), due.entity());
         }
         if (entities + items + ofInstances.size() > 0) {
             LOG.info("requeued on schedule child={} entities={} items={}", child, entities + ofInstances.size(), items);

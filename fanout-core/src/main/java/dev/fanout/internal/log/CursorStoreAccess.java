@@ -2,7 +2,7 @@
 package dev.fanout.internal.log;
 
 import dev.fanout.internal.store.Cursors;
-import dev.fanout.internal.store.LogProbes;
+import dev.fanout.internal.store.Log;
 import dev.fanout.internal.store.LogRecord;
 import dev.fanout.internal.store.Storage;
 import java.util.List;
@@ -39,7 +39,7 @@ public record CursorStoreAccess<T>(
     }
 
     /** Returns the store's probes, if the cursor reads the log. */
-    public Optional<LogProbes> logProbes() {
-        return source == RecordSourceKind.HISTORY ? Optional.empty() : Optional.of(storage.logProbes());
+    public Optional<Log> logProbes() {
+        return source == RecordSourceKind.HISTORY ? Optional.empty() : Optional.of(storage.log());
     }
 }

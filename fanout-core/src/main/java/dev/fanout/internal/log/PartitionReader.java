@@ -4,7 +4,6 @@ package dev.fanout.internal.log;
 import dev.fanout.internal.runtime.BackgroundCall;
 import dev.fanout.internal.store.Layout.Attachment;
 import dev.fanout.internal.store.Log;
-import dev.fanout.internal.store.LogProbes;
 import dev.fanout.internal.store.LogRecord;
 import dev.fanout.internal.store.Platform;
 import dev.fanout.internal.store.StaleStateException;
@@ -34,7 +33,7 @@ public final class PartitionReader {
     private final Duration delay;
     private final RecordSource log;
     private final Optional<Log> logHeads;
-    private final Supplier<Optional<LogProbes>> probes;
+    private final Supplier<Optional<Log>> probes;
     private final LogCache logCache;
     private final ReplayedRecordMarker replayedRecordMarker;
     private final Supplier<Instant> clock;

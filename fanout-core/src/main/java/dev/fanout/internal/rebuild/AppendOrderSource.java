@@ -3,11 +3,11 @@ package dev.fanout.internal.rebuild;
 
 import dev.fanout.internal.rebuild.PartitionBackfill.BackfillTarget;
 import dev.fanout.internal.runtime.SanitizingLogger;
-import dev.fanout.internal.store.History.Place;
 import dev.fanout.internal.store.LogRecord;
 import dev.fanout.internal.store.OrderedHistory;
 import dev.fanout.internal.store.OrderedHistory.Events;
 import dev.fanout.internal.store.OrderedHistory.Keys;
+import dev.fanout.internal.store.RebuildRecords.Place;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;

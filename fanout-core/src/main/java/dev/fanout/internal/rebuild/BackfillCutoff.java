@@ -7,6 +7,7 @@ import dev.fanout.internal.store.History;
 import dev.fanout.internal.store.History.Ahead;
 import dev.fanout.internal.store.Layout.Attachment;
 import dev.fanout.internal.store.LogRecord;
+import dev.fanout.internal.store.RebuildRecords;
 import dev.fanout.internal.store.StreamPartition;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -30,6 +31,7 @@ final class BackfillCutoff {
     private static final int RECORDS = 50_000;
 
     private final History history;
+    private final RebuildRecords rebuilds;
     private final Cursors<?> cursors;
     private final List<UpstreamChild> upstream;
     private final StreamPartition partition;
@@ -58,11 +60,13 @@ final class BackfillCutoff {
      */
     BackfillCutoff(
             History history,
+            RebuildRecords rebuilds,
             Cursors<?> cursors,
             List<UpstreamChild> upstream,
             StreamPartition partition,
             Attachment child) {
         this.history = history;
+        this.rebuilds = rebuilds;
         this.cursors = cursors;
         this.upstream = upstream;
         this.partition = partition;
@@ -101,7 +105,7 @@ final class BackfillCutoff {
         }
         readGates(entitiesOf(inTransit));
         return upstream.stream()
-                .flatMap(parent -> history.beginning(parent.attachment().child()).stream())
+                .flatMap(parent -> rebuilds.beginning(parent.attachment().child()).stream())
                 .anyMatch(attached -> inTransit.stream()
                         .anyMatch(record ->
                                 !has(record) && !record.event().occurredAt().isAfter(attached.at())));

@@ -8,10 +8,10 @@ import dev.fanout.internal.problem.ProblemKind;
 import dev.fanout.internal.runtime.NextStep;
 import dev.fanout.internal.runtime.Worker;
 import dev.fanout.internal.store.AttachmentEpochs;
-import dev.fanout.internal.store.History;
 import dev.fanout.internal.store.Inclusions;
 import dev.fanout.internal.store.Layout;
 import dev.fanout.internal.store.Layout.Attachment;
+import dev.fanout.internal.store.RebuildRecords;
 import dev.fanout.internal.store.Storage;
 import dev.fanout.internal.topology.DeclarationMapper;
 import dev.fanout.internal.topology.UpstreamChain;
@@ -124,7 +124,7 @@ public final class BackfillStarter<T> implements Worker {
                     + "', which its history would repeat; run `fanout rebuild " + name + "`");
         }
         String epoch = AttachmentEpochs.historyBackfill(DeclarationMapper.epoch(store.platform()));
-        inclusions.backfill(new History.Order(name, Rebuild.Form.IN_PLACE, false, false, epoch), child.no());
+        inclusions.backfill(new RebuildRecords.Order(name, Rebuild.Form.IN_PLACE, false, false, epoch), child.no());
         planner.expectOrder(name);
     }
 

@@ -29,7 +29,7 @@ public record CompactedStreams(
 
     /** Reads the current state from a store. */
     public static CompactedStreams read(Storage<?> store) {
-        return new CompactedStreams(store.history().compacted(), store.history().policies(), Inclusions.sources(store));
+        return new CompactedStreams(store.pruning().compacted(), store.pruning().policies(), Inclusions.sources(store));
     }
 
     /** Returns the time before which a child's history lacks events that its policy promises to keep. */

@@ -6,8 +6,8 @@ import dev.fanout.Inspectable;
 import dev.fanout.Rebuild.Form;
 import dev.fanout.StartRefusedException;
 import dev.fanout.internal.runtime.SanitizingLogger;
-import dev.fanout.internal.store.History;
 import dev.fanout.internal.store.Layout;
+import dev.fanout.internal.store.RebuildRecords;
 import dev.fanout.internal.store.Storage;
 import dev.fanout.internal.store.Upstream;
 import dev.fanout.internal.topology.ChildRegistry;
@@ -55,11 +55,11 @@ public record DrillScheduler<T>(Storage<T> store, EngineConfig<T> engineConfig, 
     /** Uses the database's clock, which also dated the attachment and the end of the last rebuild. */
     private boolean isDue(String child, Duration every) {
         Instant latest = store.retention().now().minus(every);
-        return store.history()
+        return store.rebuilds()
                         .beginning(child)
                         .filter(began -> !began.at().isAfter(latest))
                         .isPresent()
-                && store.history()
+                && store.rebuilds()
                         .latest(child)
                         .map(last ->
                                 last.ended().filter(end -> !end.isAfter(latest)).isPresent())
@@ -87,8 +87,8 @@ public record DrillScheduler<T>(Storage<T> store, EngineConfig<T> engineConfig, 
 
     private void begin(ChildSpec<T> child) {
         try {
-            store.history()
-                    .begin(new History.Order(
+            store.rebuilds()
+                    .begin(new RebuildRecords.Order(
                             child.name(), Form.DRILL, false, false, DeclarationMapper.epoch(store.platform())));
         } catch (StartRefusedException notNow) {
             LOG.info("no drill of child={} now: {}", child.name(), notNow.getMessage());

@@ -11,10 +11,10 @@ import dev.fanout.internal.store.Gains;
 import dev.fanout.internal.store.Gains.Batch;
 import dev.fanout.internal.store.Gains.Gain;
 import dev.fanout.internal.store.Gains.Passed;
-import dev.fanout.internal.store.History.Place;
 import dev.fanout.internal.store.Inclusions;
 import dev.fanout.internal.store.Layout;
 import dev.fanout.internal.store.Layout.Attachment;
+import dev.fanout.internal.store.RebuildRecords.Place;
 import dev.fanout.internal.store.Storage;
 import dev.fanout.internal.topology.ChildFilter;
 import dev.fanout.internal.topology.DeclarationMapper;
@@ -138,7 +138,7 @@ final class GainChecker<T> {
             this.checked = acceptedByAny(gain.checked());
             this.backfill = layout.filling(child)
                     .filter(rebuild -> isCheckedByOwner(child, layout))
-                    .map(rebuild -> store.history().place(rebuild, 0))
+                    .map(rebuild -> store.rebuilds().place(rebuild, 0))
                     .orElse(null);
             this.isScanned = !gain.addsRoots()
                     && gain.filters().stream()
@@ -234,7 +234,7 @@ final class GainChecker<T> {
         private List<String> prunedTypes(Layout layout) {
             Set<Integer> roots = Inclusions.roots(root, Inclusions.sources(store));
             List<String> entityTypes = entityTypes(layout, roots);
-            return store.history().prunedTypes().stream()
+            return store.pruning().prunedTypes().stream()
                     .filter(type -> roots.contains(type.stream()) || entityTypes.contains(type.entityType()))
                     .filter(type -> isGained(
                             type.eventType(),

@@ -56,6 +56,6 @@ record ManagedChild(RebuildPlanner<?> planner, String name) implements ManagedSt
 
     @Override
     public void rebuildBeside() {
-        planner.store().history().begin(planner.order(name, Set.of(Option.BESIDE)));
+        planner.store().rebuilds().begin(planner.order(name, Set.of(Option.BESIDE)));
     }
 }

@@ -18,7 +18,7 @@ interface PageSource {
         FINISH
     }
 
-    /** The records to deliver, and the values of the {@link dev.fanout.internal.store.History.Place} after them. */
+    /** The records to deliver, and the values of the {@link dev.fanout.internal.store.RebuildRecords.Place} after them. */
     record BackfillPage(List<LogRecord> records, long entity, long version, long examined, Then then) {}
 
     /** MUST NOT advance if a read fails, because the cursor retries with a smaller batch. */

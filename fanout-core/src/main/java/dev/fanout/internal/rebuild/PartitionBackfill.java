@@ -16,13 +16,13 @@ import dev.fanout.internal.runtime.Worker;
 import dev.fanout.internal.runtime.WorkerHandle;
 import dev.fanout.internal.store.Erasures;
 import dev.fanout.internal.store.FencedException;
-import dev.fanout.internal.store.History;
-import dev.fanout.internal.store.History.Place;
 import dev.fanout.internal.store.Layout.Attachment;
 import dev.fanout.internal.store.Layout.PartitionSet;
 import dev.fanout.internal.store.Layout.Rebuilding;
 import dev.fanout.internal.store.Lease;
 import dev.fanout.internal.store.OrderedHistory;
+import dev.fanout.internal.store.RebuildRecords;
+import dev.fanout.internal.store.RebuildRecords.Place;
 import dev.fanout.internal.store.StaleStateException;
 import dev.fanout.internal.store.Storage;
 import dev.fanout.internal.store.StreamPartition;
@@ -50,7 +50,7 @@ public final class PartitionBackfill<T> {
     private final Attachment attachment;
     private final Rebuilding rebuild;
     private final int partition;
-    private final History history;
+    private final RebuildRecords rebuilds;
     private final LeaseGuard leaseGuard;
     private final ResumableHistoryLogAdapter reader;
     private final BackfillCheckpointAdapter<T> cursors;
@@ -108,13 +108,14 @@ public final class PartitionBackfill<T> {
         this.attachment = backfillTarget.attachment();
         this.rebuild = backfillTarget.rebuild();
         this.partition = backfillTarget.partition().partition();
-        this.history = store.history();
+        this.rebuilds = store.rebuilds();
         this.leaseGuard = cursorContext.leaseGuard();
         this.compactionCheck = new CompactionCheck(store, backfillTarget, childRuntime, ordered != null);
         var evidence = new BackfillEvidence(
                 store, backfillTarget, cursorContext.settings().undecidedFor());
         this.reader = new ResumableHistoryLogAdapter(
-                history,
+                store.history(),
+                rebuilds,
                 ordered,
                 backfillTarget,
                 backfillCutoff(backfillTarget, store),
@@ -146,6 +147,7 @@ public final class PartitionBackfill<T> {
     private static BackfillCutoff backfillCutoff(BackfillTarget backfillTarget, Storage<?> store) {
         return new BackfillCutoff(
                 store.history(),
+                store.rebuilds(),
                 store.cursors(),
                 backfillTarget.upstream(),
                 backfillTarget.partition(),
@@ -205,7 +207,7 @@ public final class PartitionBackfill<T> {
             expectsOrder = false;
         }
         try {
-            history.move(lease, rebuild, partition, cursors.lastCheckpoint(), place.get());
+            rebuilds.move(lease, rebuild, partition, cursors.lastCheckpoint(), place.get());
             reader.stored();
             return NextStep.NOW;
         } catch (StaleStateException undone) {

@@ -46,7 +46,7 @@ final class PendingReplays {
     /** Returns whether the rebuild must keep waiting. */
     boolean remain() {
         if (rebuild.state() == Rebuild.State.FILLING
-                && !store.history().place(rebuild, partition.partition()).through()) {
+                && !store.rebuilds().place(rebuild, partition.partition()).through()) {
             return true;
         }
         long cursor = store.cursors().cursor(child, partition.partition()).position();
@@ -84,7 +84,7 @@ final class PendingReplays {
         long now = store.platform().nanoTime();
         if (!missing.equals(lastMissing)
                 || !missing(store.history().ahead(partition, cursor, 1)).isEmpty()
-                || !store.history().isOwned(child.child())) {
+                || !store.rebuilds().isOwned(child.child())) {
             lastMissing = missing;
             progressAt = now;
         }

@@ -9,12 +9,13 @@ import dev.fanout.internal.rebuild.PageSource.Then;
 import dev.fanout.internal.rebuild.PartitionBackfill.BackfillTarget;
 import dev.fanout.internal.store.Erasures;
 import dev.fanout.internal.store.History;
-import dev.fanout.internal.store.History.Place;
 import dev.fanout.internal.store.Layout.Rebuilding;
 import dev.fanout.internal.store.Log;
 import dev.fanout.internal.store.Log.Batch;
 import dev.fanout.internal.store.LogRecord;
 import dev.fanout.internal.store.OrderedHistory;
+import dev.fanout.internal.store.RebuildRecords;
+import dev.fanout.internal.store.RebuildRecords.Place;
 import dev.fanout.internal.store.StreamPartition;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -41,6 +42,7 @@ final class ResumableHistoryLogAdapter implements RecordSource {
     private static final int MAX_RECORDS = 16_384;
 
     private final History history;
+    private final RebuildRecords rebuilds;
     private final Rebuilding rebuild;
     private final int partition;
     private final BackfillTarget target;
@@ -59,7 +61,7 @@ final class ResumableHistoryLogAdapter implements RecordSource {
      */
     private boolean unstored;
 
-    private Map<Long, History.Versions> parkedBefore = Map.of();
+    private Map<Long, RebuildRecords.Versions> parkedBefore = Map.of();
     private long reads;
     private long cursorPosition;
     private long begin;
@@ -74,6 +76,7 @@ final class ResumableHistoryLogAdapter implements RecordSource {
      */
     ResumableHistoryLogAdapter(
             History history,
+            RebuildRecords rebuilds,
             @Nullable OrderedHistory ordered,
             BackfillTarget target,
             BackfillCutoff backfillCutoff,
@@ -83,6 +86,7 @@ final class ResumableHistoryLogAdapter implements RecordSource {
         this.evidence = evidence;
         this.memory = memory;
         this.history = history;
+        this.rebuilds = rebuilds;
         this.ordered = ordered;
         this.target = target;
         this.rebuild = target.rebuild();
@@ -100,8 +104,8 @@ final class ResumableHistoryLogAdapter implements RecordSource {
         if (ordered != null) {
             ordered.expectOrder(rebuild);
         }
-        parkedBefore = history.parkedBefore(rebuild, partition);
-        place = history.place(rebuild, partition);
+        parkedBefore = rebuilds.parkedBefore(rebuild, partition);
+        place = rebuilds.place(rebuild, partition);
         unstored = false;
         backfillCutoff.begin(cursor);
         compactionCheck.restart();
@@ -240,7 +244,7 @@ final class ResumableHistoryLogAdapter implements RecordSource {
 
     /** An event that was parked and has never succeeded is new, because its appends, timers and emails are still due. */
     private boolean isReplay(LogRecord record) {
-        History.Versions parked = parkedBefore.get(record.entityNo());
+        RebuildRecords.Versions parked = parkedBefore.get(record.entityNo());
         long version = record.event().version();
         return !rebuild.effects() && (parked == null || version < parked.first() || version > parked.last());
     }

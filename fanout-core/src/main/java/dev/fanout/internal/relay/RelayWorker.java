@@ -13,7 +13,7 @@ import dev.fanout.internal.runtime.Worker;
 import dev.fanout.internal.store.FencedException;
 import dev.fanout.internal.store.Lease;
 import dev.fanout.internal.store.Leases;
-import dev.fanout.internal.store.LogProbes;
+import dev.fanout.internal.store.Log;
 import dev.fanout.internal.store.LogRecord;
 import dev.fanout.internal.store.Notifications;
 import dev.fanout.internal.store.Outbox;
@@ -64,7 +64,7 @@ public final class RelayWorker implements Worker {
     private final Lease lease;
     private final int lane;
     private final Outbox outbox;
-    private final LogProbes probes;
+    private final Log probes;
     private final Leases leases;
     private final Notifications wakes;
     private final LogCache logCache;
@@ -121,7 +121,7 @@ public final class RelayWorker implements Worker {
         this.lease = lease;
         this.lane = lane;
         this.outbox = store.outbox();
-        this.probes = store.logProbes();
+        this.probes = store.log();
         this.leases = store.leases();
         this.wakes = store.notifications();
         this.logCache = logCache;

@@ -3,12 +3,12 @@ package dev.fanout.internal.retention;
 
 import dev.fanout.Status;
 import dev.fanout.internal.problem.ProblemKind;
-import dev.fanout.internal.store.History;
-import dev.fanout.internal.store.History.Batch;
-import dev.fanout.internal.store.History.Progress;
-import dev.fanout.internal.store.History.Routes;
-import dev.fanout.internal.store.History.Rule;
 import dev.fanout.internal.store.Lease;
+import dev.fanout.internal.store.Pruning;
+import dev.fanout.internal.store.Pruning.Batch;
+import dev.fanout.internal.store.Pruning.Progress;
+import dev.fanout.internal.store.Pruning.Routes;
+import dev.fanout.internal.store.Pruning.Rule;
 import dev.fanout.internal.store.Storage;
 import java.time.Duration;
 import java.time.Instant;
@@ -22,12 +22,12 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Applies the streams' history policies, in steps of one batch per {@linkplain History#routes route}.
+ * Applies the streams' history policies, in steps of one batch per {@linkplain Pruning#routes route}.
  *
  * <p>One scan runs to the end of the history and finds the routes. Each route then has a scan of its own, which waits at
  * its first event that is too young or still in a log. A route with a long retention therefore delays no other.
  *
- * <p>A scan can pass an event that commits late. It therefore returns to its {@linkplain History#resume stored
+ * <p>A scan can pass an event that commits late. It therefore returns to its {@linkplain Pruning#resume stored
  * position} when the horizon has moved, and by the {@link ScanSchedule}.
  */
 final class HistoryPolicyPruner {
@@ -38,7 +38,7 @@ final class HistoryPolicyPruner {
     private static final int PAUSES_BEFORE_REPORT = 60;
 
     private final Storage<?> store;
-    private final History policies;
+    private final Pruning pruning;
     private final Duration pause;
     private final ScanSchedule schedule;
     private final Map<List<Integer>, Long> positions = new LinkedHashMap<>();
@@ -54,7 +54,7 @@ final class HistoryPolicyPruner {
 
     HistoryPolicyPruner(Storage<?> store, Duration pause) {
         this.store = store;
-        this.policies = store.history();
+        this.pruning = store.pruning();
         this.pause = pause;
         this.schedule = new ScanSchedule(store.platform(), pause);
     }
@@ -65,12 +65,12 @@ final class HistoryPolicyPruner {
         boolean changed = !current.equals(rules);
         rules = current;
         if (rules.prunes() && (changed || !inPass)) {
-            Progress stored = policies.resume();
+            Progress stored = pruning.resume();
             if (changed || stored.horizon() != horizon || schedule.isRestartDue()) {
                 restart(stored, now);
             }
         }
-        inPass = rules.prunes() && (policies.summarizeLogs() || scan(lease, now));
+        inPass = rules.prunes() && (pruning.summarizeLogs() || scan(lease, now));
         if (!inPass) {
             waiting.clear();
             reportHolders();
@@ -96,7 +96,7 @@ final class HistoryPolicyPruner {
     }
 
     private boolean findRoutes() {
-        Routes found = policies.routes(searched, BATCH_SIZE);
+        Routes found = pruning.routes(searched, BATCH_SIZE);
         found.first().forEach((route, first) -> positions.putIfAbsent(route, first - 1));
         searched = found.last();
         if (found.more()) {
@@ -110,7 +110,7 @@ final class HistoryPolicyPruner {
         for (Map.Entry<List<Integer>, Long> scan : positions.entrySet()) {
             Optional<Rule> rule = rules.rule(scan.getKey(), now);
             if (rule.isPresent() && !waiting.contains(scan.getKey())) {
-                Batch batch = policies.prune(lease, rule.get(), now, scan.getValue(), BATCH_SIZE);
+                Batch batch = pruning.prune(lease, rule.get(), now, scan.getValue(), BATCH_SIZE);
                 scan.setValue(batch.last());
                 holders.addAll(batch.heldBy());
                 more |= batch.more();

@@ -8,9 +8,9 @@ import dev.fanout.internal.runtime.NextStep;
 import dev.fanout.internal.runtime.SanitizingLogger;
 import dev.fanout.internal.runtime.Worker;
 import dev.fanout.internal.store.FencedException;
-import dev.fanout.internal.store.History.Expired;
 import dev.fanout.internal.store.Lease;
 import dev.fanout.internal.store.Platform;
+import dev.fanout.internal.store.Pruning.Expired;
 import dev.fanout.internal.store.Storage;
 import java.time.Duration;
 import java.time.Instant;
@@ -131,7 +131,7 @@ public final class HistoryRetentionWorker implements Worker {
             position = 0;
         }
         neededStreams = needed;
-        Expired batch = store.history().expire(lease, before, needed, position, BATCH_SIZE);
+        Expired batch = store.pruning().expire(lease, before, needed, position, BATCH_SIZE);
         if (position == 0) {
             schedule.restart();
         }

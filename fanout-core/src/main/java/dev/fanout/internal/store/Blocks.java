@@ -4,6 +4,7 @@ package dev.fanout.internal.store;
 import dev.fanout.EntityRef;
 import dev.fanout.ParkedEntity;
 import dev.fanout.internal.store.Queues.Item;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 
@@ -117,4 +118,14 @@ public interface Blocks {
      * @return the number of entities affected
      */
     long unpark(String queue, String tenant, String id, Optional<EntityRef> entity, Parked.Action wish);
+
+    /**
+     * Unparks, like {@link #unpark}, the entities that were last tried up to a time, and returns their number.
+     *
+     * @param discards how many of each entity's oldest events to discard
+     */
+    long unparkUntil(String queue, String tenant, String id, Optional<EntityRef> entity, Instant until, long discards);
+
+    /** Requeues an entity like {@link #unpark}, but does not start its retry schedule afresh. */
+    void unparkOnSchedule(String queue, String id, EntityRef entity);
 }

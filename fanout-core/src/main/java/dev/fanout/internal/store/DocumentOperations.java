@@ -31,8 +31,8 @@ public interface DocumentOperations {
      */
     long confirmDeletions(String definition, long atMost);
 
-    /** Runs {@link History#begin} if the child still has this attachment number. */
-    void beginBackfill(History.Order order, int attachment);
+    /** Runs {@link RebuildRecords#begin} if the child still has this attachment number. */
+    void beginBackfill(RebuildRecords.Order order, int attachment);
 
     /** Cancels a requested refresh, and returns whether there was one. */
     boolean cancelRefresh(long refresh);

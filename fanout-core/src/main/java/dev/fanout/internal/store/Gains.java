@@ -2,7 +2,7 @@
 package dev.fanout.internal.store;
 
 import dev.fanout.Status.Problem;
-import dev.fanout.internal.store.History.Place;
+import dev.fanout.internal.store.RebuildRecords.Place;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;

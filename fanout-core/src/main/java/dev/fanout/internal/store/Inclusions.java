@@ -49,7 +49,7 @@ public interface Inclusions {
      *
      * @throws dev.fanout.StartRefusedException if it cannot start yet
      */
-    void backfill(History.Order order, int attachment);
+    void backfill(RebuildRecords.Order order, int attachment);
 
     /**
      * Takes a moved child's cursor back to the position from which its two logs differ, at the first call for a partition. The

@@ -2,14 +2,16 @@
 package dev.fanout.internal.store;
 
 import dev.fanout.Status;
+import dev.fanout.Status.Problem;
 import dev.fanout.internal.store.Cursors.Cursor;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 
-/** Measures lag from the outbox to the log, and from the log to each child. */
+/** Measures lag from the outbox to the log, and from the log to each child. Also stores the reported problems. */
 public interface Lag {
 
     /**
@@ -164,4 +166,21 @@ public interface Lag {
 
     /** Stores a sample of the sizes unless a recent one exists, and removes those older than about a day. */
     void sampleTableSizes();
+
+    /**
+     * Records that an operator accepts an incomplete store, which hides a problem until the next loss. Does nothing for a kind
+     * that cannot be accepted, or during a rebuild in place. Unlike {@link #resolve}, no node calls it for its own reports.
+     */
+    void accept(String kind, String subject);
+
+    /** Returns whether an operator has accepted, for every child of a stream, that it lacks events of an entity type. */
+    boolean acceptsUnrouted(int stream, String entityType);
+
+    /**
+     * Stores a stream's {@code events_not_routed} until it is resolved. Atomically keeps the stored report instead if that
+     * has an entity type of the stream that the new one lacks.
+     *
+     * @return the entity types of the stream that are stored afterwards
+     */
+    List<String> reportUnrouted(Problem problem, Set<String> entityTypes);
 }

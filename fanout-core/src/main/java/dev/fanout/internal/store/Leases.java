@@ -195,4 +195,32 @@ public interface Leases {
 
     /** Returns the last migration that each node knows, by node number. The memory store has no migrations. */
     Map<Long, Integer> schemaVersions();
+
+    /** The deaths after which a partition runs one event at a time. */
+    int DEATHS_TO_ISOLATE = 2;
+
+    /**
+     * The record of a lease.
+     *
+     * @param deaths the deaths since the last {@link #resetDeaths}
+     * @param events an event's key for each death during its call
+     */
+    record Crashes(int deaths, List<String> events) {
+        public static final Crashes NONE = new Crashes(0, List.of());
+    }
+
+    /**
+     * Reads what a lease's owners were doing when they died. The store counts a death when another node takes a lease that was
+     * neither released nor revoked, or when the owner is removed. An open note then becomes a crash of its event.
+     */
+    Crashes crashes(Lease lease);
+
+    /** Notes that a call begins. Throws a {@code FencedException} if the lease is stale. */
+    void openNote(Lease lease, String event);
+
+    /** Closes the caller's note, and sets the event's crashes. Accepts a stale lease, whose owner has evidently survived. */
+    void closeNote(Lease lease, String event, int crashes);
+
+    /** Sets the deaths to zero, unless the lease is stale. */
+    void resetDeaths(Lease lease);
 }

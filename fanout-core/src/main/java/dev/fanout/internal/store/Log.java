@@ -10,8 +10,9 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 
-/** Reads the published records of streams. */
+/** Reads the published records of streams. Each check that returns a boolean is one read-only statement without payloads. */
 public interface Log {
 
     /**
@@ -122,4 +123,38 @@ public interface Log {
 
     /** Returns the first position from {@code from} on whose event exists, or else the head. Never returns less than {@code from}. */
     long firstReadable(StreamPartition partition, long from);
+
+    /** Returns whether at least {@code rows} committed rows wait beyond a lane's frontier. */
+    boolean hasWaiting(int lane, Frontier frontier, int rows);
+
+    /** Returns whether the log holds each of the records at its position, with the same event and publication time. */
+    boolean containsAll(StreamPartition partition, List<LogRecord> records);
+
+    /**
+     * Returns whether a range of positions holds an event of one of the types that was not appended to {@code stream}.
+     *
+     * @param to the end of the range, exclusive
+     * @param since events that were appended earlier do not count
+     */
+    boolean hasUnrouted(StreamPartition partition, long from, long to, Set<String> types, int stream, Instant since);
+
+    /** Like {@link #hasUnrouted}, but selects the events by their entity type. */
+    boolean hasUnroutedEntities(
+            StreamPartition partition, long from, long to, Set<String> entityTypes, int stream, Instant since);
+
+    /**
+     * Reads a tenant's events in sequence order, in one statement. A stream that is partitioned by tenant numbers
+     * each tenant's events in the transaction that publishes them ({@link Event#tenantSequence()}). It keeps each
+     * tenant's last event permanently, so that no number is reused.
+     *
+     * @param stream the number of a stream that is partitioned by tenant
+     * @param tenant the tenant
+     * @param after the sequence number to start after; 0 for all
+     * @param limit the maximum number of events
+     * @param bytes the maximum size of payloads and headers; the first event is always returned
+     * @return contiguous events, starting at the first retained one after {@code after}, with the current incarnation;
+     *     empty at the end
+     * @throws UnreadableException if the result is too large to read at once
+     */
+    List<Event> readTenant(int stream, String tenant, long after, int limit, long bytes);
 }

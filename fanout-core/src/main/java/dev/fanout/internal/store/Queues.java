@@ -234,11 +234,4 @@ public interface Queues {
      * @return the counts, by instance number
      */
     Map<Long, Integer> backlogs(Collection<Long> instances, int atMost);
-
-    /**
-     * Returns the operations on entities that are blocked for instances.
-     *
-     * @return the operations
-     */
-    Blocks blocks();
 }

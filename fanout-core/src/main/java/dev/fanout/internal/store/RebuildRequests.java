@@ -53,14 +53,14 @@ public interface RebuildRequests {
     List<Request> pending();
 
     /**
-     * Runs {@link History#begin} and answers a request, in one transaction.
+     * Runs {@link RebuildRecords#begin} and answers a request, in one transaction.
      *
      * @param id the request's id
      * @param order the rebuild to start
      * @return false if the request is not pending; nothing was changed
-     * @throws dev.fanout.StartRefusedException if {@link History#begin} would throw it; nothing was changed
+     * @throws dev.fanout.StartRefusedException if {@link RebuildRecords#begin} would throw it; nothing was changed
      */
-    boolean begin(UUID id, History.Order order);
+    boolean begin(UUID id, RebuildRecords.Order order);
 
     /**
      * Refuses or withdraws a request, even an expired one. Does nothing if the request is already answered.

@@ -28,8 +28,8 @@ import java.util.Set;
  *       The blocked entities of a reattached queue move to that set, as in {@link #pass}.
  *   <li>A set has <em>ended</em> once retention has removed a record of a later set. A new child or queue instance
  *       starts at the end of its partitions, because later events of their entities may be gone. Once every child has
- *       passed such a set, {@link History#prune} no longer keeps the events of its partitions' last records.
- *   <li>{@link History#begin} calls {@link Layout#checkMayRebuild} under a lock that excludes {@link #repartition}.
+ *       passed such a set, {@link Pruning#prune} no longer keeps the events of its partitions' last records.
+ *   <li>{@link RebuildRecords#begin} calls {@link Layout#checkMayRebuild} under a lock that excludes {@link #repartition}.
  *       It also refuses a delayed child whose new cursors would start before the end of a sealed partition.
  *   <li>{@link Queues#register} excludes {@link #pass}, puts no instance behind in a set that the queue has passed, and
  *       calls {@link #checkStart} for each new instance if those sets have a record.

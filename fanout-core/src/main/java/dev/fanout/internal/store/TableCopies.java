@@ -6,7 +6,7 @@ import java.util.Optional;
 
 /**
  * Keeps the new generation of a blue/green rebuild in copies of the application's tables. Activation replaces the rows of the
- * live tables, so every generation that serves writes to those. {@link History#proceed} does not switch to copies that could not
+ * live tables, so every generation that serves writes to those. {@link RebuildRecords#proceed} does not switch to copies that could not
  * replace them. Any node may call any method at any time, and repeat it.
  */
 public interface TableCopies {

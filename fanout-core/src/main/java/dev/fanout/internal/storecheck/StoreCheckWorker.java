@@ -119,7 +119,7 @@ public final class StoreCheckWorker extends ForwardingWorker {
         }
         failing = false;
         if (id.isPresent() && !id.get().equals(compared)) {
-            store.history().checkStoreId(attachment, id.get());
+            store.rebuilds().checkStoreId(attachment, id.get());
             compared = id.get();
         }
         finished = !repeats || (id.isEmpty() && compared == null);

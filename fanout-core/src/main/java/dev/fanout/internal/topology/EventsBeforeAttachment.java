@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.topology;
 
-import dev.fanout.internal.store.History;
 import dev.fanout.internal.store.Layout;
 import dev.fanout.internal.store.Layout.Attachment;
+import dev.fanout.internal.store.RebuildRecords;
 import dev.fanout.internal.store.Storage;
 import java.util.stream.IntStream;
 
@@ -16,9 +16,9 @@ public final class EventsBeforeAttachment {
      * Returns the highest entity number for which the child may lack older events; 0 if it started at the beginning.
      */
     public static long lacksUpTo(Storage<?> store, Layout layout, Attachment child) {
-        long older = store.history()
+        long older = store.rebuilds()
                 .beginning(child.child())
-                .map(History.Beginning::lastEntity)
+                .map(RebuildRecords.Beginning::lastEntity)
                 .orElse(0L);
         boolean complete = older == 0
                 || (beganAtZero(store, layout, child)

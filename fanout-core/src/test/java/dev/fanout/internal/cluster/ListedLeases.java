@@ -21,8 +21,11 @@ final class ListedLeases implements Leases {
     private final Map<Long, Node> nodes = new LinkedHashMap<>();
     private final Map<String, Held> leases = new LinkedHashMap<>();
     private long nextNode = 1;
+
     boolean down;
+
     boolean answersLost;
+
     Runnable duringSurvey = () -> {};
 
     @Override
@@ -121,5 +124,25 @@ final class ListedLeases implements Leases {
     @Override
     public Map<Long, Integer> schemaVersions() {
         return Map.of();
+    }
+
+    @Override
+    public Crashes crashes(Lease lease) {
+        throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public void openNote(Lease lease, String event) {
+        throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public void closeNote(Lease lease, String event, int crashes) {
+        throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public void resetDeaths(Lease lease) {
+        throw new UnsupportedOperationException();
     }
 }

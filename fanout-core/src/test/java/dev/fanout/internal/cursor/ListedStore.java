@@ -5,16 +5,15 @@ import static dev.fanout.internal.cursor.Records.record;
 
 import dev.fanout.EntityRef;
 import dev.fanout.StoreUnavailableException;
-import dev.fanout.internal.store.CrashNotes;
 import dev.fanout.internal.store.Cursors;
 import dev.fanout.internal.store.Erasures;
 import dev.fanout.internal.store.EventAttempts;
-import dev.fanout.internal.store.EventDiscards;
+import dev.fanout.internal.store.EventRequests;
 import dev.fanout.internal.store.FencedException;
 import dev.fanout.internal.store.Layout.Attachment;
+import dev.fanout.internal.store.Leases;
 import dev.fanout.internal.store.Log;
 import dev.fanout.internal.store.Log.Batch;
-import dev.fanout.internal.store.LogProbes;
 import dev.fanout.internal.store.LogRecord;
 import dev.fanout.internal.store.Parked;
 import dev.fanout.internal.store.Platform;
@@ -190,6 +189,8 @@ public final class ListedStore {
                                         (int) args[2],
                                         (long) args[3],
                                         (Duration) args[4]),
+                                "containsAll",
+                                args -> log.records.containsAll((List<?>) args[1]),
                                 "firstReadable",
                                 args -> args[1])),
                 StoreParts.part(
@@ -203,11 +204,9 @@ public final class ListedStore {
                                 args -> List.of(),
                                 "search",
                                 args -> List.of())),
-                StoreParts.part(
-                        LogProbes.class, Map.of("containsAll", args -> log.records.containsAll((List<?>) args[1]))),
-                StoreParts.part(CrashNotes.class, Map.of("crashes", args -> CrashNotes.Crashes.NONE)),
+                StoreParts.part(Leases.class, Map.of("crashes", args -> Leases.Crashes.NONE)),
                 StoreParts.part(EventAttempts.class, Map.of("storeLimit", args -> null)),
-                StoreParts.part(EventDiscards.class, Map.of("discards", args -> List.of())),
+                StoreParts.part(EventRequests.class, Map.of("requests", args -> List.of())),
                 StoreParts.part(
                         Erasures.class, Map.of("erasedVersions", args -> Map.of(), "ofChild", args -> Map.of())));
     }

@@ -2,7 +2,7 @@
 package dev.fanout.console;
 
 import dev.fanout.internal.bridge.DeliveryTrace;
-import dev.fanout.internal.store.EventDiscards.Fallback;
+import dev.fanout.internal.store.EventOutcomes.Fallback;
 import dev.fanout.internal.store.Parked;
 import java.time.Instant;
 import java.util.List;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.testkit.memory;
 
-import dev.fanout.internal.store.History.Expired;
+import dev.fanout.internal.store.Pruning.Expired;
 import java.time.Instant;
 import java.util.Collections;
 import java.util.List;
@@ -9,7 +9,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/** Implements one batch of {@link dev.fanout.internal.store.History#expire}, within a transaction. */
+/** Implements one batch of {@link dev.fanout.internal.store.Pruning#expire}, within a transaction. */
 final class HistoryExpiry {
 
     private final MemoryDatabase database;

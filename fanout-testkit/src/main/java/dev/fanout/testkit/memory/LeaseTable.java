@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.testkit.memory;
 
-import dev.fanout.internal.store.CrashNotes.Crashes;
 import dev.fanout.internal.store.FencedException;
 import dev.fanout.internal.store.Lease;
+import dev.fanout.internal.store.Leases.Crashes;
 import dev.fanout.internal.store.Leases.Held;
 import dev.fanout.internal.store.Leases.Node;
 import java.time.Duration;

@@ -9,9 +9,9 @@ import dev.fanout.internal.store.Claims.Claim;
 import dev.fanout.internal.store.Declaration;
 import dev.fanout.internal.store.DeclarationChanges;
 import dev.fanout.internal.store.FilterHistories;
-import dev.fanout.internal.store.History;
 import dev.fanout.internal.store.Layout;
 import dev.fanout.internal.store.Layout.Attachment;
+import dev.fanout.internal.store.RebuildRecords;
 import dev.fanout.internal.store.StreamPartition;
 import dev.fanout.internal.store.Upstream;
 import java.time.Duration;
@@ -34,9 +34,9 @@ final class MemoryAttachments implements Attachments, FilterHistories {
 
     private final MemoryDatabase database;
     private final NodeConnection nodeConnection;
-    private final MemoryHistory history;
+    private final MemoryRebuildRecords history;
 
-    MemoryAttachments(MemoryDatabase database, NodeConnection nodeConnection, MemoryHistory history) {
+    MemoryAttachments(MemoryDatabase database, NodeConnection nodeConnection, MemoryRebuildRecords history) {
         this.database = database;
         this.nodeConnection = nodeConnection;
         this.history = history;
@@ -269,7 +269,7 @@ final class MemoryAttachments implements Attachments, FilterHistories {
     /** Creates the cursors of a new attachment. */
     void begin(Attachment attachment, boolean fromBeginning) {
         database.rebuilds.began(
-                attachment.no(), new History.Beginning(database.clock.instant(), database.entities.last()));
+                attachment.no(), new RebuildRecords.Beginning(database.clock.instant(), database.entities.last()));
         Layout.Stream stream = database.layout.stream(attachment.stream()).orElseThrow();
         int firstUnended = database.log.firstUnended(stream);
         for (StreamPartition at : partitions(attachment.stream())) {

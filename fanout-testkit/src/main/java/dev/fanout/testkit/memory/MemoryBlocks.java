@@ -4,7 +4,6 @@ package dev.fanout.testkit.memory;
 import dev.fanout.EntityRef;
 import dev.fanout.ParkedEntity;
 import dev.fanout.internal.store.Blocks;
-import dev.fanout.internal.store.BoundedUnparking;
 import dev.fanout.internal.store.LogRecord;
 import dev.fanout.internal.store.Parked;
 import dev.fanout.internal.store.Parked.Action;
@@ -17,8 +16,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Implements {@link Blocks} in memory. */
-record MemoryBlocks(MemoryDatabase database, NodeConnection nodeConnection, StoreConfig storeConfig)
-        implements Blocks, BoundedUnparking {
+record MemoryBlocks(MemoryDatabase database, NodeConnection nodeConnection, StoreConfig storeConfig) implements Blocks {
 
     @Override
     public List<Block> of(String queue, int partition) {

@@ -4,7 +4,7 @@ package dev.fanout.testkit.memory;
 import dev.fanout.EntityRef;
 import dev.fanout.Event;
 import dev.fanout.StoreUnavailableException;
-import dev.fanout.internal.store.EventDiscards;
+import dev.fanout.internal.store.EventRequests;
 import dev.fanout.internal.store.Layout;
 import dev.fanout.internal.store.Platform;
 import dev.fanout.internal.store.StreamPartition;
@@ -59,7 +59,7 @@ public final class MemoryDatabase {
     final LeaseTable leases = new LeaseTable(undoLog);
     final PredecessorTable predecessors = new PredecessorTable(undoLog, cursors, layout, log, leases);
     final ParkedTable parked = new ParkedTable(undoLog);
-    final Map<MemoryEventDiscards.Key, EventDiscards.Discard> discards = new HashMap<>();
+    final Map<MemoryEventRequests.Key, EventRequests.Request> discards = new HashMap<>();
     final ProgressTable progress = new ProgressTable(undoLog);
     final ProblemTable problems = new ProblemTable(undoLog);
     final AuditTable audits = new AuditTable(undoLog);

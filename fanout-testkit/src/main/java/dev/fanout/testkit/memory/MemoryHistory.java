@@ -3,462 +3,25 @@ package dev.fanout.testkit.memory;
 
 import dev.fanout.EntityRef;
 import dev.fanout.HistoryPage;
-import dev.fanout.ParkedEntity;
-import dev.fanout.Rebuild;
-import dev.fanout.Rebuild.Form;
-import dev.fanout.Rebuild.State;
-import dev.fanout.StartRefusedException;
-import dev.fanout.internal.problem.IncompleteRebuilds;
-import dev.fanout.internal.store.Attachments;
-import dev.fanout.internal.store.Attachments.Stored;
-import dev.fanout.internal.store.Causes;
-import dev.fanout.internal.store.Cursors.Cursor;
+import dev.fanout.HistoryPolicy;
 import dev.fanout.internal.store.History;
-import dev.fanout.internal.store.Inclusions;
+import dev.fanout.internal.store.Layout;
 import dev.fanout.internal.store.Layout.Attachment;
-import dev.fanout.internal.store.Layout.Rebuilding;
-import dev.fanout.internal.store.Lease;
-import dev.fanout.internal.store.OrderedHistory;
 import dev.fanout.internal.store.StreamPartition;
-import dev.fanout.internal.store.Upstream;
-import dev.fanout.testkit.memory.RebuildTable.RebuildRow;
-import java.time.Duration;
-import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
-import java.util.function.Supplier;
-import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 
-/** Implements {@link History}, including rebuilds, in memory. */
-final class MemoryHistory extends MemoryHistoryPolicies {
-
-    private final MemoryDatabase database;
-    private final NodeConnection nodeConnection;
-    private final StoreConfig storeConfig;
-    private final RebuildCursors rebuildCursors;
-
-    MemoryHistory(MemoryDatabase database, NodeConnection nodeConnection, StoreConfig storeConfig) {
-        super(database, nodeConnection);
-        this.database = database;
-        this.nodeConnection = nodeConnection;
-        this.storeConfig = storeConfig;
-        this.rebuildCursors = new RebuildCursors(database);
-    }
-
-    @Override
-    public boolean begin(Order order) {
-        return nodeConnection.write(() -> start(order));
-    }
-
-    /** Starts a rebuild in the caller's transaction. */
-    boolean start(Order order) {
-        Attachment child = requireActive(order.child());
-        if (order.form() != Form.DRILL
-                && Inclusions.isBackfilled(child)
-                && running(order.child())
-                        .filter(run -> run.rebuild().form() == Form.IN_PLACE)
-                        .isPresent()) {
-            cancelRebuild(order.child()); // an automatic backfill yields
-        }
-        Optional<RebuildRow> running = running(order.child());
-        if (running.isPresent()) {
-            checkSame(order, running.get());
-            return false;
-        }
-        rebuildCursors.checkSealedPartitions(child);
-        Upstream.checkRebuildable(child, database.layout.children());
-        if (Inclusions.isAwaiting(child)) {
-            MemoryInclusions.skipToBoundary(database, child);
-        }
-        Attachment backfilled = order.form() != Form.IN_PLACE
-                ? database.layout.addGeneration(child, 1 + maxGeneration(child), order.epoch())
-                : database.layout.renew(child, order.epoch());
-        partitions(child)
-                .forEach(at ->
-                        database.cursors.attach(backfilled, at.partition(), rebuildCursors.startPosition(child, at)));
-        MemoryInclusions.checkIncluded(database, backfilled);
-        if (order.form() == Form.IN_PLACE) {
-            revokeLeases(child);
-            rebuildCursors.inheritGates(child, backfilled, partitions(child), order.effects());
-        }
-        database.rebuilds.began(backfilled.no(), new Beginning(now(), 0));
-        database.rebuilds.add(rebuildRow(order, backfilled, Math.max(maxGeneration(child), backfilled.generation())));
-        database.wakes.changed();
-        return true;
-    }
-
-    private Attachment requireActive(String child) {
-        Stored stored = database.layout
-                .child(child)
-                .filter(known -> known.state() != Attachments.State.DETACHED)
-                .orElseThrow(() -> new StartRefusedException(
-                        "child '" + child + "' is not rebuilt: it is not attached; attach it first"));
-        if (stored.state() == Attachments.State.PAUSED) {
-            throw new StartRefusedException("child '" + child
-                    + "' is not rebuilt: it is paused, so the backfill would not run; resume it first");
-        }
-        return stored.attachment();
-    }
-
-    private static void checkSame(Order order, RebuildRow running) {
-        Form form = running.rebuild().form();
-        if (form != order.form() || running.cancelled()) {
-            throw new StartRefusedException(
-                    "child '" + order.child() + "' is not rebuilt " + order.form() + ": a rebuild " + form
-                            + (running.cancelled()
-                                    ? " was called off and is still dropping its generation; start again when it has finished"
-                                    : " is under way; wait for it, or cancel it"));
-        }
-    }
-
-    private Optional<RebuildRow> running(String child) {
-        return database.rebuilds
-                .find(child)
-                .filter(run -> !run.rebuild().state().isOver());
-    }
-
-    /** Returns the highest generation that the child's store has had. Generations are never reused. */
-    private int maxGeneration(Attachment child) {
-        int last = database.rebuilds
-                .find(child.child())
-                .map(RebuildRow::maxGeneration)
-                .orElse(0);
-        return Math.max(last, child.generation());
-    }
-
-    private RebuildRow rebuildRow(Order order, Attachment backfilled, int maxGeneration) {
-        boolean empties = order.form() == Form.IN_PLACE && order.empties();
-        Rebuilding rebuild = new Rebuilding(
-                database.rebuilds.nextNo(),
-                order.child(),
-                backfilled.no(),
-                backfilled.generation(),
-                order.form(),
-                empties ? State.EMPTYING : State.FILLING,
-                order.effects(),
-                database.entities.last());
-        return new RebuildRow(
-                rebuild,
-                maxGeneration,
-                database.entities.events(),
-                database.layout.incarnation(),
-                now(),
-                Optional.empty(),
-                Optional.empty(),
-                false);
-    }
-
-    private List<StreamPartition> partitions(Attachment child) {
-        int partitions = database.layout.stream(child.stream()).orElseThrow().partitions();
-        return IntStream.range(0, partitions)
-                .mapToObj(partition -> new StreamPartition(child.stream(), partition))
-                .toList();
-    }
-
-    private static String lease(Attachment child, StreamPartition at) {
-        return "child/" + child.child() + "/" + at.partition();
-    }
-
-    private void revokeLeases(Attachment child) {
-        partitions(child).forEach(at -> database.leases.revoke(lease(child, at)));
-    }
-
-    @Override
-    public boolean cancel(String child) {
-        return nodeConnection.write(() -> cancelRebuild(child));
-    }
-
-    /** Cancels a rebuild within a transaction. */
-    boolean cancelRebuild(String child) {
-        Optional<RebuildRow> running =
-                running(child).filter(run -> run.rebuild().state() != State.DROPPING);
-        running.ifPresent(run -> {
-            State next = State.CANCELLED;
-            if (run.rebuild().form() != Form.IN_PLACE) {
-                endGeneration(run);
-                next = State.DROPPING;
-            }
-            State then = next;
-            database.rebuilds.change(
-                    child, known -> known.cancel().in(then, known.rebuild().generation(), now()));
-            database.wakes.changed();
-        });
-        return running.isPresent();
-    }
-
-    @Override
-    public boolean forceSwitch(String child) {
-        return nodeConnection.write(() -> {
-            Optional<RebuildRow> waiting = running(child).filter(RebuildRow::awaitsSwitch);
-            waiting.ifPresent(run -> {
-                database.rebuilds.force(run.rebuild());
-                database.rebuilds.change(child, known -> known.withCause(Optional.empty()));
-            });
-            return waiting.isPresent();
-        });
-    }
-
-    @Override
-    public boolean checkStoreId(Attachment attachment, String storeId) {
-        return nodeConnection.write(() -> {
-            boolean differs =
-                    database.layout.layout().attachments().stream().anyMatch(one -> one.no() == attachment.no())
-                            && database.rebuilds.checkStoreId(attachment.no(), storeId);
-            if (differs) {
-                database.layout.markLoss(attachment);
-            }
-            return differs;
-        });
-    }
-
-    private void endGeneration(RebuildRow run) {
-        revokeLeases(backfilled(run));
-        database.layout.removeGeneration(backfilled(run));
-    }
-
-    private Attachment backfilled(RebuildRow run) {
-        return database.layout.layout().attachments().stream()
-                .filter(one -> one.no() == run.rebuild().attachment())
-                .findFirst()
-                .orElseThrow();
-    }
-
-    private Instant now() {
-        return database.clock.instant();
-    }
-
-    @Override
-    public Optional<Rebuild> latest(String child) {
-        return nodeConnection.read(() -> database.rebuilds.find(child).map(this::report));
-    }
-
-    @Override
-    public Optional<Rebuild> rebuild(Rebuilding rebuild) {
-        return nodeConnection.read(() -> database.rebuilds
-                .find(rebuild.child())
-                .filter(run -> run.rebuild().no() == rebuild.no())
-                .map(this::report));
-    }
-
-    private Rebuild report(RebuildRow run) {
-        Rebuilding rebuild = run.rebuild();
-        List<Place> places = database.rebuilds.places(rebuild.no());
-        List<ParkedEntity> parked = database.parked.list(rebuild.attachment(), Integer.MAX_VALUE, database.entities);
-        Optional<String> failure = parked.stream().map(ParkedEntity::cause).findFirst();
-        Optional<String> both = run.cause()
-                .filter(cause -> run.awaitsSwitch())
-                .flatMap(cause -> failure.map(first -> cause + "; first failure: " + first));
-        return new Rebuild(
-                rebuild.child(),
-                rebuild.form(),
-                rebuild.state(),
-                places.stream().mapToLong(Place::examined).sum(),
-                run.total(),
-                places.stream().mapToLong(Place::applied).sum(),
-                parked.size(),
-                OrderedHistory.cause(
-                        both.or(run::cause)
-                                .or(() -> pendingFailure(rebuild))
-                                .or(() -> failure)
-                                .or(() -> incompleteness(rebuild)),
-                        rebuild.state() == State.DONE && MemoryOrderedHistory.isUnordered(database.rebuilds, rebuild)),
-                Duration.between(run.began(), run.ended().orElse(now())),
-                run.ended(),
-                database.rebuilds.ignoredAppends(rebuild),
-                List.of());
-    }
-
-    private Optional<String> pendingFailure(Rebuilding rebuild) {
-        return database.layout.layout().attachments().stream()
-                .filter(filled -> rebuild.state() == State.FILLING && filled.no() == rebuild.attachment())
-                .findFirst()
-                .flatMap(filled -> database.progress.pendingCause(
-                        filled.no(),
-                        entity -> database.cursors.gate(filled, entity).orElse(0)));
-    }
-
-    private Optional<String> incompleteness(Rebuilding rebuild) {
-        return database.layout
-                .child(rebuild.child())
-                .map(Stored::attachment)
-                .filter(filled -> rebuild.state() == State.DONE && filled.no() == rebuild.attachment())
-                .flatMap(filled -> database.problems.cause(
-                        IncompleteRebuilds.KIND, IncompleteRebuilds.subject(rebuild.child(), filled.generation())));
-    }
-
-    @Override
-    public Optional<Beginning> beginning(String child) {
-        return nodeConnection.read(() -> database.layout
-                .layout()
-                .attachment(child)
-                .flatMap(attached -> database.rebuilds.beginning(attached.no())));
-    }
-
-    @Override
-    public boolean isOwned(String child) {
-        return nodeConnection.read(() -> database.layout
-                .child(child)
-                .map(Stored::attachment)
-                .filter(attached ->
-                        partitions(attached).stream().allMatch(at -> database.leases.isOwned(lease(attached, at))))
-                .isPresent());
-    }
-
-    @Override
-    public boolean emptied(Lease lease, Rebuilding rebuild) {
-        return nodeConnection.write(() -> {
-            boolean owned = database.leases.isOwned(lease);
-            Optional<Attachment> lacking = database.layout
-                    .layout()
-                    .attachment(rebuild.child())
-                    .filter(serving -> serving.generation() == rebuild.generation())
-                    .filter(serving -> !database.rebuilds.isBackfillPending(serving, rebuild, owned));
-            lacking.ifPresent(database.layout::markLoss);
-            return lacking.isPresent();
-        });
-    }
-
-    @Override
-    public boolean proceed(Lease lease, Rebuilding rebuild, State from) {
-        return nodeConnection.writeAsync(() -> {
-            database.leases.fence(lease);
-            Optional<RebuildRow> run = database.rebuilds
-                    .find(rebuild.child())
-                    .filter(known -> known.rebuild().no() == rebuild.no()
-                            && known.rebuild().state() == from);
-            boolean proceeds = run.isPresent() && proceed(run.get());
-            if (proceeds) {
-                database.wakes.changed();
-            }
-            return proceeds;
-        });
-    }
-
-    private boolean proceed(RebuildRow run) {
-        Rebuilding rebuild = run.rebuild();
-        return switch (rebuild.state()) {
-            case EMPTYING -> turn(run, State.FILLING, rebuild.generation());
-            case FILLING ->
-                isComplete(run)
-                        && switch (rebuild.form()) {
-                            case IN_PLACE -> finish(run);
-                            case BESIDE -> change(run);
-                            case DRILL -> turn(run, State.COMPARING, rebuild.generation());
-                        };
-            case COMPARING -> leave(run);
-            default -> turn(run, run.cancelled() ? State.CANCELLED : State.DONE, rebuild.generation());
-        };
-    }
-
-    private boolean turn(RebuildRow run, State to, int generation) {
-        database.rebuilds.change(run.rebuild().child(), known -> known.in(to, generation, now()));
-        return true;
-    }
-
-    private boolean leave(RebuildRow run) {
-        Attachment child =
-                database.layout.child(run.rebuild().child()).orElseThrow().attachment();
-        if (run.cause().isPresent()) {
-            database.layout.rebuilt(child, true);
-        }
-        endGeneration(run);
-        return turn(run, State.DROPPING, run.rebuild().generation());
-    }
-
-    private boolean isComplete(RebuildRow run) {
-        return partitions(backfilled(run)).stream()
-                .allMatch(at -> database.rebuilds
-                        .place(run.rebuild().no(), at.partition())
-                        .through());
-    }
-
-    private boolean finish(RebuildRow run) {
-        database.layout.rebuilt(backfilled(run), mayBeInconsistent(run));
-        return turn(run, State.DONE, run.rebuild().generation());
-    }
-
-    /** Returns whether the backfilled store missed records or may contain events lost in a restore. */
-    private boolean mayBeInconsistent(RebuildRow run) {
-        return database.layout.incarnation() > run.incarnation()
-                || database.layout.hasMissed(run.rebuild().attachment());
-    }
-
-    private boolean change(RebuildRow run) {
-        Attachment replacement = backfilled(run);
-        Attachment old =
-                database.layout.child(run.rebuild().child()).orElseThrow().attachment();
-        if (old.paused()
-                || partitions(old).stream().anyMatch(at -> rebuildCursors.isBehind(replacement, old, at.partition()))) {
-            return false;
-        }
-        Optional<String> blocker = rebuildCursors.switchBlocker(run.rebuild(), replacement);
-        database.rebuilds.change(old.child(), known -> known.withCause(blocker));
-        if (blocker.isPresent()) {
-            return false;
-        }
-        revokeLeases(old);
-        revokeLeases(replacement);
-        database.parked.renew(replacement, old);
-        rebuildCursors.inheritGates(
-                old, replacement, partitions(old), run.rebuild().effects());
-        database.layout.replace(old, replacement);
-        database.layout.rebuilt(old, mayBeInconsistent(run) || database.rebuilds.hasDiscarded(run.rebuild()));
-        return turn(run, State.DROPPING, old.generation());
-    }
-
-    @Override
-    public void blame(Lease lease, Rebuilding rebuild, String cause) {
-        nodeConnection.writeAsync(() -> {
-            database.leases.fence(lease);
-            database.rebuilds.change(rebuild.child(), run -> run.withCause(Optional.of(Causes.storable(cause))));
-            return true;
-        });
-    }
-
-    @Override
-    public Map<Long, Versions> parkedBefore(Rebuilding rebuild, int partition) {
-        return nodeConnection.read(() -> {
-            Set<Integer> predecessors = database.predecessors.of(rebuild.attachment(), partition);
-            Map<Long, Versions> parked = new HashMap<>();
-            database.parked.forEachFirstDelivery(predecessors, (entity, version) -> {
-                if (predecessors.stream()
-                        .allMatch(
-                                before -> database.cursors.gate(before, entity).orElse(0) < version)) {
-                    parked.merge(
-                            entity,
-                            new Versions(version, version),
-                            (known, one) ->
-                                    new Versions(Math.min(known.first(), version), Math.max(known.last(), version)));
-                }
-            });
-            return parked;
-        });
-    }
-
-    @Override
-    public Place place(Rebuilding rebuild, int partition) {
-        return nodeConnection.read(() -> database.rebuilds.place(rebuild.no(), partition));
-    }
-
-    @Override
-    public void move(Lease lease, Rebuilding rebuild, int partition, Cursor behind, Place to) {
-        Supplier<Boolean> moving = () -> {
-            database.leases.fence(lease);
-            database.cursors.check(rebuild.attachment(), partition, behind);
-            database.rebuilds.move(rebuild.no(), partition, to);
-            return true;
-        };
-        if (to.through()) {
-            nodeConnection.write(moving);
-        } else {
-            nodeConnection.writeAsync(moving);
-        }
-    }
+/** Reads the stored events of entities. */
+record MemoryHistory(MemoryDatabase database, NodeConnection nodeConnection, StoreConfig storeConfig)
+        implements History {
 
     @Override
     public List<Numbered> entities(long from, long to, int limit) {
@@ -526,36 +89,110 @@ final class MemoryHistory extends MemoryHistoryPolicies {
     }
 
     @Override
-    public Set<Integer> prunable(Set<Integer> streams, Instant before) {
-        return nodeConnection.read(() -> database.entities
-                .old(before)
-                .flatMap(event -> event.streams().stream())
-                .filter(streams::contains)
-                .collect(Collectors.toSet()));
-    }
-
-    @Override
-    public Pruned prune(Instant before, long after, int limit) {
-        return nodeConnection.write(() -> {
-            List<EventRow> old = database.prunable(before, after, limit);
-            old.forEach(event -> {
-                database.entities.remove(event);
-                database.rebuilds.pruned(event, before);
-            });
-            return new Pruned(old.size(), EventRow.last(old));
+    public List<Example> unrouted(int stream, Map<String, Long> joinedFrom) {
+        return nodeConnection.read(() -> {
+            Layout layout = database.layout.layout();
+            Set<String> awaited = new HashSet<>();
+            database.inclusions.roots(stream).stream()
+                    .flatMap(root -> layout.stream(root).stream())
+                    .forEach(root -> awaited.addAll(root.entityTypes()));
+            boolean latest = HistoryPolicy.latest()
+                    .equals(database.layout.historyPolicies().get(stream));
+            long imported = EventRow.last(progressOfImports());
+            List<EventRow> found = new ArrayList<>();
+            for (EventRow event : database.entities.inserted(0, Integer.MAX_VALUE)) {
+                EntityRef entity = event.entity();
+                long stateBefore = joinedFrom.entrySet().stream()
+                        .filter(joined -> !joined.getKey().equals(entity.type()))
+                        .mapToLong(Map.Entry::getValue)
+                        .reduce(imported, Math::min);
+                if (database.inclusions.has(stream, event)) {
+                    awaited.remove(entity.type());
+                } else if (awaited.contains(entity.type())
+                        && mayBeRoutedByType(event, layout)
+                        && !database.entities.row(entity).orElseThrow().deleted()
+                        && database.entities.history(entity).stream()
+                                .noneMatch(later -> database.inclusions.has(stream, later)
+                                        && (latest || later.seq() < stateBefore))) {
+                    found.add(event);
+                }
+            }
+            return examples(found);
         });
     }
 
     @Override
-    public Expired expire(Lease lease, Instant before, Set<Integer> needed, long after, int limit) {
-        return nodeConnection.writeAsync(() -> {
-            database.leases.fence(lease);
-            return new HistoryExpiry(database).expire(before, needed, after, limit);
+    public List<Example> beforeImports(int stream) {
+        return nodeConnection.read(() -> {
+            List<EventRow> progress = progressOfImports();
+            return examples(database.entities.inserted(0, Integer.MAX_VALUE).stream()
+                    .filter(event -> event.seq() < EventRow.last(progress) && database.inclusions.has(stream, event))
+                    .filter(event -> progress.stream().noneMatch(step -> isImported(event, step)))
+                    .toList());
         });
     }
 
+    /** An import's progress follows its rows, and its header counts their events. */
+    private boolean isImported(EventRow event, EventRow step) {
+        return event.seq() >= step.seq() - Long.parseLong(step.facts().headers().getOrDefault("events", "0"))
+                && event.seq() <= EventRow.last(List.copyOf(database.entities.history(step.entity())));
+    }
+
+    private List<EventRow> progressOfImports() {
+        return database.entities.inserted(0, Integer.MAX_VALUE).stream()
+                .filter(event -> event.entity().type().equals(BASELINE_TYPE))
+                .toList();
+    }
+
+    private static List<Example> examples(List<EventRow> events) {
+        Map<List<String>, Example> first = new LinkedHashMap<>();
+        events.forEach(event -> first.putIfAbsent(
+                List.of(event.entity().type(), event.facts().type()),
+                new Example(event.entity(), event.version(), event.seq())));
+        return List.copyOf(first.values());
+    }
+
+    private static boolean mayBeRoutedByType(EventRow event, Layout layout) {
+        return event.streams().stream()
+                .anyMatch(no -> layout.stream(no)
+                        .map(other ->
+                                other.entityTypes().contains(event.entity().type()))
+                        .orElse(true));
+    }
+
     @Override
-    public Map<Integer, Instant> pruned() {
-        return nodeConnection.read(() -> database.inclusions.spread(database.rebuilds.pruned()));
+    public boolean lacksAppliedEvents(Attachment child) {
+        return nodeConnection.read(() -> database.cursors.gates(child, 0).entrySet().stream()
+                .anyMatch(gate ->
+                        database.entities.event(gate.getKey(), gate.getValue()).isEmpty()));
+    }
+
+    @Override
+    public Map<Long, Gap> gaps(int stream, Collection<Long> entities) {
+        return nodeConnection.read(() -> {
+            Map<Long, Gap> gaps = new HashMap<>();
+            entities.forEach(entity -> gap(stream, entity).ifPresent(gap -> gaps.put(entity, gap)));
+            return gaps;
+        });
+    }
+
+    private Optional<Gap> gap(int stream, long entity) {
+        List<EventRow> inStream = database.entities.history(entity).stream()
+                .filter(event -> database.inclusions.has(stream, event))
+                .toList();
+        long end = inStream.isEmpty() ? 1 : inStream.getLast().version();
+        while (database.entities.event(entity, end - 1).isPresent()) {
+            end--;
+        }
+        long first = end;
+        List<EventRow> later =
+                inStream.stream().filter(event -> event.version() >= first).toList();
+        if (end == 1 || later.stream().anyMatch(event -> event.facts().deleted())) {
+            return Optional.empty();
+        }
+        Map<String, Long> types = new HashMap<>();
+        later.forEach(event -> types.put(event.facts().type(), event.version()));
+        return Optional.of(new Gap(
+                end, types, database.erasures.types(later.getFirst().entity().type())));
     }
 }

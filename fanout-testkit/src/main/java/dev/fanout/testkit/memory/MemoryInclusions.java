@@ -3,12 +3,12 @@ package dev.fanout.testkit.memory;
 
 import dev.fanout.StreamSpec;
 import dev.fanout.internal.store.Attachments;
-import dev.fanout.internal.store.History.Order;
 import dev.fanout.internal.store.InclusionRules;
 import dev.fanout.internal.store.Inclusions;
 import dev.fanout.internal.store.Layout;
 import dev.fanout.internal.store.Layout.Attachment;
 import dev.fanout.internal.store.Lease;
+import dev.fanout.internal.store.RebuildRecords.Order;
 import dev.fanout.internal.store.StreamPartition;
 import dev.fanout.testkit.memory.InclusionTable.Row;
 import java.util.ArrayList;
@@ -20,7 +20,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /** Implements {@link Inclusions} in memory. */
-record MemoryInclusions(MemoryDatabase database, NodeConnection nodeConnection, MemoryHistory history)
+record MemoryInclusions(MemoryDatabase database, NodeConnection nodeConnection, MemoryRebuildRecords history)
         implements Inclusions {
 
     @Override

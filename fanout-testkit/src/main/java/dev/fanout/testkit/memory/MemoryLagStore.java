@@ -5,18 +5,19 @@ import dev.fanout.HistoryPolicy;
 import dev.fanout.Rebuild;
 import dev.fanout.Rebuild.Form;
 import dev.fanout.Status;
+import dev.fanout.Status.Problem;
 import dev.fanout.internal.problem.ProblemKind;
 import dev.fanout.internal.store.Attachments.State;
 import dev.fanout.internal.store.Attachments.Stored;
 import dev.fanout.internal.store.Cursors.Cursor;
 import dev.fanout.internal.store.Cursors.ParkedRecord;
-import dev.fanout.internal.store.History;
 import dev.fanout.internal.store.Inclusions;
 import dev.fanout.internal.store.Lag;
 import dev.fanout.internal.store.Layout;
 import dev.fanout.internal.store.Layout.Attachment;
 import dev.fanout.internal.store.Layout.Stream;
 import dev.fanout.internal.store.Leases.Node;
+import dev.fanout.internal.store.RebuildRecords;
 import dev.fanout.internal.store.StreamPartition;
 import dev.fanout.internal.store.TableSize;
 import dev.fanout.testkit.memory.LogTable.LogRow;
@@ -28,6 +29,7 @@ import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.IntStream;
 
 /** Implements {@link Lag}, the lag and progress queries, in memory. */
@@ -220,14 +222,14 @@ final class MemoryLagStore implements Lag {
         return Math.max(1, (rebuildRow.total() - examined + sharing.indexOf(at.partition())) / sharing.size());
     }
 
-    private History.Place backfilled(RebuildRow rebuildRow, int partition) {
+    private RebuildRecords.Place backfilled(RebuildRow rebuildRow, int partition) {
         return database.rebuilds.place(rebuildRow.rebuild().no(), partition);
     }
 
     private Optional<Status.Drill> drill(Attachment attachment) {
         Instant attached = database.rebuilds
                 .beginning(attachment.no())
-                .map(History.Beginning::at)
+                .map(RebuildRecords.Beginning::at)
                 .orElse(Instant.MIN);
         return database.rebuilds
                 .find(attachment.child())
@@ -279,5 +281,72 @@ final class MemoryLagStore implements Lag {
     @Override
     public void sampleTableSizes() {
         // Memory has no tables.
+    }
+
+    @Override
+    public void accept(String kind, String subject) {
+        nodeConnection.writeAsync(() -> {
+            ProblemKind.of(kind)
+                    .ifPresent(known ->
+                            database.layout.child(subject).ifPresent(child -> accept(known, child.attachment())));
+            if (kind.equals(ProblemKind.EVENTS_NOT_ROUTED.id())) {
+                database.layout.layout().stream(subject).ifPresent(this::acceptUnrouted);
+            }
+            return true;
+        });
+    }
+
+    private void acceptUnrouted(Layout.Stream stream) {
+        reportedTypes(stream.name())
+                .forEach(type -> children(stream.no()).forEach(child -> database.layout.acceptUnrouted(child, type)));
+    }
+
+    @Override
+    public boolean acceptsUnrouted(int stream, String entityType) {
+        return nodeConnection.read(() -> children(stream)
+                .allMatch(child -> database.layout.unrouted(child).contains(entityType)));
+    }
+
+    @Override
+    public List<String> reportUnrouted(Problem problem, Set<String> entityTypes) {
+        return nodeConnection.writeAsync(() -> {
+            if (entityTypes.containsAll(reportedTypes(problem.subject()))) {
+                database.problems.report(
+                        problem, database.clock.instant().plus(ProblemKind.UNTIL_RESOLVED), entityTypes);
+            }
+            return reportedTypes(problem.subject());
+        });
+    }
+
+    private List<String> reportedTypes(String stream) {
+        return database.layout.layout().stream(stream).stream()
+                .flatMap(one -> one.entityTypes().stream())
+                .filter(type -> database.problems.hasEntityType(ProblemKind.EVENTS_NOT_ROUTED.id(), stream, type))
+                .toList();
+    }
+
+    private java.util.stream.Stream<String> children(int stream) {
+        return database.layout.layout().attachments().stream()
+                .filter(child -> child.stream() == stream)
+                .map(Attachment::declared);
+    }
+
+    private void accept(ProblemKind kind, Attachment child) {
+        boolean reported = database.problems.cause(kind.id(), child.child()).isPresent();
+        switch (kind) {
+            case LOST_RECORDS, NEEDS_REBUILD, STORE_EMPTIED -> {
+                if (!reported && !database.rebuilds.isRebuilding(child.no())) {
+                    database.layout.acceptLoss(child);
+                    database.rebuilds.acceptStoreId(child.no());
+                }
+            }
+            case LATE_START -> {
+                if (reported) {
+                    database.problems.acceptLateStart(child.no());
+                }
+            }
+            case QUEUE_LOST_RECORDS -> database.queues.acceptLostRecords(child.child());
+            default -> {}
+        }
     }
 }

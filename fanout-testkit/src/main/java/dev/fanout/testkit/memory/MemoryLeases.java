@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.testkit.memory;
 
-import dev.fanout.internal.store.CrashNotes;
 import dev.fanout.internal.store.Layout;
 import dev.fanout.internal.store.Lease;
 import dev.fanout.internal.store.Leases;
@@ -16,7 +15,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Implements {@link Leases} in memory. */
-final class MemoryLeases implements Leases, CrashNotes {
+final class MemoryLeases implements Leases {
 
     private final MemoryDatabase database;
     private final NodeConnection nodeConnection;
@@ -101,7 +100,7 @@ final class MemoryLeases implements Leases, CrashNotes {
                 Stream.of(
                                 database.parked.partitionsWithRequests().stream(),
                                 database.queues.partitionsToCatchUp(),
-                                MemoryEventDiscards.asked(database))
+                                MemoryEventRequests.asked(database))
                         .flatMap(asked -> asked)
                         .collect(Collectors.toSet()),
                 new Incarnation(database.layout.incarnation(), database.layout.isRestored(), database.erasures.count()),

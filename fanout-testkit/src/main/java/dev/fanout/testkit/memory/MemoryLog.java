@@ -6,7 +6,6 @@ import dev.fanout.Event;
 import dev.fanout.internal.store.Frontier;
 import dev.fanout.internal.store.Layout;
 import dev.fanout.internal.store.Log;
-import dev.fanout.internal.store.LogProbes;
 import dev.fanout.internal.store.LogRecord;
 import dev.fanout.internal.store.StreamPartition;
 import java.time.Duration;
@@ -22,7 +21,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /** Implements {@link Log} in memory. */
-final class MemoryLog implements Log, LogProbes {
+final class MemoryLog implements Log {
 
     private final MemoryDatabase database;
     private final NodeConnection nodeConnection;
@@ -187,5 +186,15 @@ final class MemoryLog implements Log, LogProbes {
                 .anyMatch(event -> selected.test(event)
                         && !database.inclusions.has(stream, event)
                         && !event.occurredAt().isBefore(since)));
+    }
+
+    @Override
+    public List<Event> readTenant(int stream, String tenant, long after, int limit, long bytes) {
+        return nodeConnection.read(() ->
+                LogTable.upTo(database.log.ofTenant(stream, tenant, after), limit, bytes).stream()
+                        .map(logRow -> logRow.event()
+                                .event(storeConfig.codec(), logRow.tenantSequence())
+                                .in(database.layout.incarnation()))
+                        .toList());
     }
 }

@@ -2,11 +2,11 @@
 package dev.fanout.testkit.memory;
 
 import dev.fanout.StreamSpec.Partitioner;
-import dev.fanout.internal.store.History.Place;
 import dev.fanout.internal.store.Layout;
 import dev.fanout.internal.store.Layout.Rebuilding;
 import dev.fanout.internal.store.LogRecord;
 import dev.fanout.internal.store.OrderedHistory;
+import dev.fanout.internal.store.RebuildRecords.Place;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;

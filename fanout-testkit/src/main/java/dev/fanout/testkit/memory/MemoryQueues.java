@@ -34,12 +34,10 @@ final class MemoryQueues implements Queues {
 
     private final MemoryDatabase database;
     private final NodeConnection nodeConnection;
-    private final MemoryBlocks blocks;
 
     MemoryQueues(MemoryDatabase database, NodeConnection nodeConnection, StoreConfig storeConfig) {
         this.database = database;
         this.nodeConnection = nodeConnection;
-        this.blocks = new MemoryBlocks(database, nodeConnection, storeConfig);
     }
 
     @Override
@@ -249,10 +247,5 @@ final class MemoryQueues implements Queues {
             instances.forEach(no -> backlogs.put(no, Math.min(atMost, database.claims.backlog(no))));
             return backlogs;
         });
-    }
-
-    @Override
-    public MemoryBlocks blocks() {
-        return blocks;
     }
 }

@@ -2,7 +2,7 @@
 package dev.fanout.testkit.memory;
 
 import dev.fanout.internal.store.Causes;
-import dev.fanout.internal.store.History.Order;
+import dev.fanout.internal.store.RebuildRecords.Order;
 import dev.fanout.internal.store.RebuildRequests;
 import java.time.Duration;
 import java.util.List;
@@ -14,12 +14,12 @@ final class MemoryRebuildRequests implements RebuildRequests {
 
     private final MemoryDatabase database;
     private final NodeConnection nodeConnection;
-    private final MemoryHistory history;
+    private final MemoryRebuildRecords history;
 
     MemoryRebuildRequests(MemoryDatabase database, NodeConnection nodeConnection, StoreConfig storeConfig) {
         this.database = database;
         this.nodeConnection = nodeConnection;
-        this.history = new MemoryHistory(database, nodeConnection, storeConfig);
+        this.history = new MemoryRebuildRecords(database, nodeConnection, storeConfig);
     }
 
     @Override

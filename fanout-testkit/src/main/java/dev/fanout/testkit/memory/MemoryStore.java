@@ -48,10 +48,10 @@ public final class MemoryStore extends Store<MemoryTransaction> {
         this.appends = new MemoryAppends(database, nodeConnection, storeConfig);
         MemoryLog log = new MemoryLog(database, nodeConnection, storeConfig);
         MemoryQueues queues = new MemoryQueues(database, nodeConnection, storeConfig);
-        MemoryHistory history = new MemoryHistory(database, nodeConnection, storeConfig);
+        MemoryRebuildRecords rebuilds = new MemoryRebuildRecords(database, nodeConnection, storeConfig);
         MemoryLeases leases = new MemoryLeases(database, nodeConnection, notifications, storeConfig, platform);
-        this.attachments = new MemoryAttachments(database, nodeConnection, history);
-        this.inclusions = new MemoryInclusions(database, nodeConnection, history);
+        this.attachments = new MemoryAttachments(database, nodeConnection, rebuilds);
+        this.inclusions = new MemoryInclusions(database, nodeConnection, rebuilds);
         this.storage = new Storage<>(
                 new MemoryLifecycle(),
                 platform,
@@ -59,25 +59,25 @@ public final class MemoryStore extends Store<MemoryTransaction> {
                 new MemoryTimers(database, nodeConnection, appends),
                 new MemoryOutbox(database, nodeConnection, storeConfig, notifications),
                 log,
-                log,
-                new MemoryTenants(database, nodeConnection, storeConfig),
                 attachments,
                 attachments,
                 inclusions,
                 new MemoryRepartitioning(database, nodeConnection),
                 new MemoryCursors(database, nodeConnection, storeConfig),
                 new MemoryParked(database, nodeConnection, storeConfig),
-                leases,
                 new MemoryEventAttempts(database, nodeConnection),
-                new MemoryEventDiscards(database, nodeConnection),
+                new MemoryEventRequests(database, nodeConnection),
+                new MemoryEventOutcomes(database, nodeConnection),
                 new MemoryDocumentChanges(database, nodeConnection),
                 queues,
                 new MemoryClaims(database, nodeConnection, storeConfig),
                 new MemoryInstanceControls(database, nodeConnection),
                 new MemoryItemRetries(database, nodeConnection),
-                queues.blocks(),
+                new MemoryBlocks(database, nodeConnection, storeConfig),
                 new MemoryRateLimits(database, nodeConnection),
-                history,
+                new MemoryHistory(database, nodeConnection, storeConfig),
+                new MemoryPruning(database, nodeConnection),
+                rebuilds,
                 new MemoryOrderedHistory(database, nodeConnection, storeConfig),
                 new MemoryGains(database, nodeConnection),
                 new MemoryRebuildRequests(database, nodeConnection, storeConfig),
@@ -86,7 +86,6 @@ public final class MemoryStore extends Store<MemoryTransaction> {
                 new MemoryErasures(database, nodeConnection, appends, platform),
                 new MemoryLagStore(database, nodeConnection),
                 new MemoryFailureFacts(database, nodeConnection),
-                new MemoryAcceptedLosses(database, nodeConnection),
                 leases,
                 notifications,
                 Optional.empty(),

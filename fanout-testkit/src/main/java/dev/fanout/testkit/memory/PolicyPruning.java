@@ -4,10 +4,10 @@ package dev.fanout.testkit.memory;
 import dev.fanout.Queue;
 import dev.fanout.Rebuild;
 import dev.fanout.internal.store.Appends;
-import dev.fanout.internal.store.History.Batch;
-import dev.fanout.internal.store.History.Rule;
 import dev.fanout.internal.store.Layout;
 import dev.fanout.internal.store.Layout.Attachment;
+import dev.fanout.internal.store.Pruning.Batch;
+import dev.fanout.internal.store.Pruning.Rule;
 import dev.fanout.internal.store.Queues.Behind;
 import dev.fanout.internal.store.StreamPartition;
 import java.time.Instant;
@@ -22,7 +22,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/** Implements one batch of {@link dev.fanout.internal.store.History#prune}, within a transaction. */
+/** Implements one batch of {@link dev.fanout.internal.store.Pruning#prune}, within a transaction. */
 final class PolicyPruning {
 
     private final MemoryDatabase database;

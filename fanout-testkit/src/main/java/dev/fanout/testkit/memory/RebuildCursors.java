@@ -78,8 +78,8 @@ record RebuildCursors(MemoryDatabase database) {
     private boolean hasGivenUpApplied(Attachment generation) {
         return database.layout.layout().attachment(generation.declared()).stream()
                 .anyMatch(serving -> database.discards.values().stream()
-                        .anyMatch(discard -> MemoryEventDiscards.isAccepted(database, generation, discard)
-                                && !MemoryEventDiscards.isAccepted(database, serving, discard)
+                        .anyMatch(discard -> MemoryEventRequests.isAccepted(database, generation, discard)
+                                && !MemoryEventRequests.isAccepted(database, serving, discard)
                                 && database.cursors
                                                 .gate(serving, discard.entityNo())
                                                 .orElse(0)

@@ -7,7 +7,7 @@ import dev.fanout.StartRefusedException;
 import dev.fanout.internal.store.DocumentFailure;
 import dev.fanout.internal.store.DocumentOperations;
 import dev.fanout.internal.store.DocumentWatch;
-import dev.fanout.internal.store.History;
+import dev.fanout.internal.store.RebuildRecords;
 import dev.fanout.internal.store.Withdrawals;
 import dev.fanout.jdbc.internal.MultiResults;
 import dev.fanout.jdbc.internal.Parameters;
@@ -154,7 +154,7 @@ public final class PostgresDocumentOperations implements DocumentOperations {
     }
 
     @Override
-    public void beginBackfill(History.Order order, int attachment) {
+    public void beginBackfill(RebuildRecords.Order order, int attachment) {
         new RebuildTransitions(storeContext).beginIfAttached(order, attachment);
     }
 

@@ -4,7 +4,7 @@ package dev.fanout.postgres.internal.cluster;
 import dev.fanout.Status.Problem;
 import dev.fanout.internal.problem.ProblemKind;
 import dev.fanout.internal.store.Gains;
-import dev.fanout.internal.store.History.Place;
+import dev.fanout.internal.store.RebuildRecords.Place;
 import dev.fanout.jdbc.internal.NamedStatement;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
 import java.sql.ResultSet;

@@ -2,6 +2,7 @@
 package dev.fanout.postgres.internal.cluster;
 
 import dev.fanout.FanoutException;
+import dev.fanout.internal.store.FencedException;
 import dev.fanout.internal.store.Lease;
 import dev.fanout.internal.store.Leases;
 import dev.fanout.internal.store.LocalNodes;
@@ -20,6 +21,7 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.time.OffsetDateTime;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -285,5 +287,60 @@ public final class PostgresLeases implements Leases, AutoCloseable {
     @Override
     public void close() {
         heartbeat.close();
+    }
+
+    @Override
+    public Crashes crashes(Lease lease) {
+        return storeContext.connectionRunner().autocommit("reading the crashes of " + lease.resource(), connection -> {
+            try (NamedStatement call = storeContext.statements().prepare(connection, "cluster/read-crashes")) {
+                call.set("resource", lease.resource());
+                ResultSet row = call.executeQuery();
+                return row.next()
+                        ? new Crashes(row.getInt(1), List.of((String[])
+                                row.getArray(2).getArray()))
+                        : Crashes.NONE;
+            }
+        });
+    }
+
+    @Override
+    public void openNote(Lease lease, String event) {
+        boolean owned = storeContext
+                .connectionRunner()
+                .autocommit("noting a call of " + lease.resource(), connection -> {
+                    try (NamedStatement call =
+                            storeContext.statements().prepare(connection, "cluster/open-crash-note")) {
+                        call.set("resource", lease.resource())
+                                .set("token", lease.token())
+                                .set("event", event);
+                        return call.results().any();
+                    }
+                });
+        if (!owned) {
+            throw new FencedException(lease);
+        }
+    }
+
+    @Override
+    public void closeNote(Lease lease, String event, int crashes) {
+        storeContext.connectionRunner().autocommit("closing a note of " + lease.resource(), connection -> {
+            try (NamedStatement call = storeContext.statements().prepare(connection, "cluster/close-crash-note")) {
+                call.set("resource", lease.resource())
+                        .set("token", lease.token())
+                        .set("event", event)
+                        .set("crashes", crashes);
+                return call.results().any();
+            }
+        });
+    }
+
+    @Override
+    public void resetDeaths(Lease lease) {
+        storeContext.connectionRunner().autocommit("resetting the deaths of " + lease.resource(), connection -> {
+            try (NamedStatement call = storeContext.statements().prepare(connection, "cluster/reset-deaths")) {
+                call.set("resource", lease.resource()).set("token", lease.token());
+                return call.results().any();
+            }
+        });
     }
 }

@@ -3,6 +3,7 @@ package dev.fanout.postgres.internal.log;
 
 import dev.fanout.EntityRef;
 import dev.fanout.Event;
+import dev.fanout.internal.store.Frontier;
 import dev.fanout.internal.store.Log;
 import dev.fanout.internal.store.LogRecord;
 import dev.fanout.internal.store.StreamPartition;
@@ -15,12 +16,14 @@ import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 
 /** Reads batches from the log. Each read is one statement, because several could skip records removed between them. */
 public final class PostgresLog implements Log {
@@ -187,5 +190,105 @@ public final class PostgresLog implements Log {
                 return Math.max(from, call.results().skip(1).number());
             }
         });
+    }
+
+    @Override
+    public boolean hasWaiting(int lane, Frontier frontier, int rows) {
+        return storeContext.connectionRunner().autocommit("checking for a full batch", connection -> {
+            try (NamedStatement call = storeContext.prepare(connection, "jdbc/plan-by-index", "log/probe-batch")) {
+                call.set("missing_lows", PostgresOutbox.lows(frontier))
+                        .set("mark", frontier.mark())
+                        .set("missing_highs", PostgresOutbox.highs(frontier))
+                        .set("lane", lane)
+                        .set("batch_rows", rows);
+                try (ResultSet row = call.results().skip(1).rows()) {
+                    return row.next() && row.getBoolean(1);
+                }
+            }
+        });
+    }
+
+    @Override
+    public boolean containsAll(StreamPartition partition, List<LogRecord> records) {
+        return storeContext.connectionRunner().autocommit("verifying delivered records", connection -> {
+            try (NamedStatement call = storeContext.prepare(connection, "jdbc/plan-by-index", "log/count-records")) {
+                call.setLongs("positions", records, LogRecord::position)
+                        .set(
+                                "published_micros",
+                                records.stream()
+                                        .mapToLong(record -> EventRowMapper.micros(record.committedAt()))
+                                        .toArray())
+                        .setTexts(
+                                "event_ids",
+                                records,
+                                record -> record.event().id().toString())
+                        .set("stream", partition.stream())
+                        .set("partition", partition.partition());
+                return call.results().skip(1).number() == records.size();
+            }
+        });
+    }
+
+    @Override
+    public boolean hasUnrouted(
+            StreamPartition partition, long from, long to, Set<String> types, int stream, Instant since) {
+        return hasUnrouted(partition, from, to, types, false, stream, since);
+    }
+
+    @Override
+    public boolean hasUnroutedEntities(
+            StreamPartition partition, long from, long to, Set<String> entityTypes, int stream, Instant since) {
+        return hasUnrouted(partition, from, to, entityTypes, true, stream, since);
+    }
+
+    private boolean hasUnrouted(
+            StreamPartition partition,
+            long from,
+            long to,
+            Set<String> types,
+            boolean ofEntities,
+            int stream,
+            Instant since) {
+        return storeContext.connectionRunner().autocommit("checking the routes of events", connection -> {
+            try (NamedStatement call = storeContext.prepare(connection, "jdbc/plan-by-index", "log/count-unrouted")) {
+                call.set("stream", partition.stream())
+                        .set("partition", partition.partition())
+                        .set("from_position", from)
+                        .set("to_position", to)
+                        .set("types", types.toArray(String[]::new))
+                        .set("of_entities", ofEntities)
+                        .set("expected_stream", stream)
+                        .set("since", since.toString());
+                return call.results().skip(1).number() > 0;
+            }
+        });
+    }
+
+    @Override
+    public List<Event> readTenant(int stream, String tenant, long after, int limit, long bytes) {
+        return storeContext.connectionRunner().autocommit("reading events of a tenant", connection -> {
+            try (NamedStatement call = storeContext.prepare(connection, "jdbc/plan-by-index", "log/read-tenant-log")) {
+                call.set("stream", stream)
+                        .set("tenant", tenant)
+                        .set("after_seq", after)
+                        .set("limit", limit)
+                        .set("byte_limit", bytes);
+                try (ResultSet rows = call.results().skip(1).rows()) {
+                    return events(rows);
+                }
+            } catch (SQLException e) {
+                throw SqlFailures.ofReading("reading events of a tenant", e);
+            }
+        });
+    }
+
+    private List<Event> events(ResultSet rows) throws SQLException {
+        EventRowMapper mapper = new EventRowMapper(rows, storeContext.codec());
+        int incarnation = rows.findColumn("incarnation");
+        List<Event> events = new ArrayList<>();
+        while (rows.next()) {
+            events.add(mapper.record().event().in(rows.getInt(incarnation)));
+        }
+        return events;
     }
 }

@@ -4,7 +4,6 @@ package dev.fanout.postgres.internal.queue;
 import dev.fanout.EntityRef;
 import dev.fanout.ParkedEntity;
 import dev.fanout.internal.store.Blocks;
-import dev.fanout.internal.store.BoundedUnparking;
 import dev.fanout.internal.store.LogRecord;
 import dev.fanout.internal.store.Parked;
 import dev.fanout.internal.store.Parked.Action;
@@ -24,7 +23,7 @@ import java.util.List;
 import java.util.Optional;
 
 /** Reads and unparks entities that are blocked for a queue instance. Owners write them through {@link EnqueueStatementCollector}. */
-public record PostgresFilterBlockedEntities(StoreContext storeContext) implements Blocks, BoundedUnparking {
+public record PostgresFilterBlockedEntities(StoreContext storeContext) implements Blocks {
 
     @Override
     public List<Block> of(String queue, int partition) {

@@ -9,7 +9,6 @@ import dev.fanout.InstanceSpec.Start;
 import dev.fanout.Queue.Instance;
 import dev.fanout.Queue.State;
 import dev.fanout.RecordsRemovedException;
-import dev.fanout.internal.store.Blocks;
 import dev.fanout.internal.store.Layout.Attachment;
 import dev.fanout.internal.store.Queues;
 import dev.fanout.internal.store.Repartitioning;
@@ -315,10 +314,5 @@ public final class PostgresQueueInstances implements Queues {
                 }
             }
         });
-    }
-
-    @Override
-    public Blocks blocks() {
-        return new PostgresFilterBlockedEntities(storeContext);
     }
 }

@@ -2,8 +2,8 @@
 package dev.fanout.postgres.internal.rebuild;
 
 import dev.fanout.internal.store.FencedException;
-import dev.fanout.internal.store.History.Expired;
 import dev.fanout.internal.store.Lease;
+import dev.fanout.internal.store.Pruning.Expired;
 import dev.fanout.jdbc.internal.MultiResults;
 import dev.fanout.jdbc.internal.Parameters;
 import dev.fanout.postgres.internal.jdbc.EventRowMapper;

@@ -3,7 +3,7 @@ package dev.fanout.postgres.internal.rebuild;
 
 import dev.fanout.Rebuilds.Option;
 import dev.fanout.internal.store.Causes;
-import dev.fanout.internal.store.History.Order;
+import dev.fanout.internal.store.RebuildRecords.Order;
 import dev.fanout.internal.store.RebuildRequests;
 import dev.fanout.jdbc.internal.MultiResults;
 import dev.fanout.jdbc.internal.NamedStatement;

@@ -1,4 +1,4 @@
--- Removes a node, releases its leases, and notifies the other nodes. Each lease that it still owned counts a death (CrashNotes).
+-- Removes a node, releases its leases, and notifies the other nodes. Each lease that it still owned counts a death (Leases.crashes).
 -- Parameters: 1 node, 2 node, 3 channel
 -- Writes: node by primary key, lease (small) · Locks: those rows. Leases that are locked just now are left as they are: a stalled
 -- transaction must not hold up a removal, and a lease whose node is gone counts as free.

@@ -1,6 +1,6 @@
 -- Takes a resource by compare-and-set on its token; the token grows by one.
 -- :seen_token is 0 for a lease that was never taken.
--- Counts a death if another node still owned the lease (CrashNotes).
+-- Counts a death if another node still owned the lease (Leases.crashes).
 -- Writes: lease by primary key · Locks: that row; waits for a transaction whose fence holds it FOR SHARE, at most lock_timeout
 -- Returns the new token; no row if another was first. An insert would not do alone: with a token above 0 it must not create.
 with moved as (

@@ -1,4 +1,4 @@
--- Reads the states of an entity's items in the instances of a queue (see EventDiscards.itemStates). The columns are those of read-outcomes.sql.
+-- Reads the states of an entity's items in the instances of a queue (see EventOutcomes.itemStates). The columns are those of read-outcomes.sql.
 -- An acknowledgement leaves no row, so an item is done if it was enqueued and is in no other state. That needs a single snapshot.
 -- LIKE '%' implies the predicate of the _reference indexes (see delete-generated-entities.sql).
 -- Reads: the entity's rows of each table, by index; queue_instance, queue and queue_flight by primary key · Locks: nothing

@@ -14,11 +14,11 @@ import dev.fanout.internal.store.Cursors.Cursor;
 import dev.fanout.internal.store.Cursors.Gate;
 import dev.fanout.internal.store.Declaration;
 import dev.fanout.internal.store.FencedException;
-import dev.fanout.internal.store.History.Order;
 import dev.fanout.internal.store.Layout.Attachment;
 import dev.fanout.internal.store.Lease;
 import dev.fanout.internal.store.Leases.Held;
 import dev.fanout.internal.store.Leases.Incarnation;
+import dev.fanout.internal.store.RebuildRecords.Order;
 import dev.fanout.internal.store.Storage;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -261,14 +261,14 @@ abstract class AttachmentContract<T> extends AttachmentFixture<T> {
         int partitions =
                 store.leases().survey().layout().stream("assets").orElseThrow().partitions();
         IntStream.range(1, partitions).forEach(partition -> take("child/search/" + partition));
-        assertThat(store.history().isOwned("search")).isTrue();
+        assertThat(store.rebuilds().isOwned("search")).isTrue();
         attachments.delay("search", Duration.ofSeconds(1));
         Held ended = new Held(owned.resource(), OptionalLong.of(owned.node()), owned.token() + 1);
 
         store.leases().release(owned);
         assertThat(store.leases().survey().leases()).contains(ended);
         assertThat(store.leases().survey().ended()).contains(owned.resource());
-        assertThat(store.history().isOwned("search")).isFalse();
+        assertThat(store.rebuilds().isOwned("search")).isFalse();
 
         store.leases().release(new Lease(ended.resource(), owned.node(), ended.token()));
         assertThat(store.leases().survey().leases())
@@ -276,7 +276,7 @@ abstract class AttachmentContract<T> extends AttachmentFixture<T> {
         assertThat(store.leases().survey().ended()).doesNotContain(owned.resource());
         IntStream.range(0, partitions).forEach(partition -> take("child/search/" + partition));
         assertThat(store.leases().survey().ended()).isEmpty();
-        assertThat(store.history().isOwned("search")).isTrue();
+        assertThat(store.rebuilds().isOwned("search")).isTrue();
     }
 
     @Test
@@ -286,7 +286,7 @@ abstract class AttachmentContract<T> extends AttachmentFixture<T> {
         attachments.attach(StoreRecords.child("jobs", "assets", "QUEUE", true, "00000000000000d7"));
         for (String child : List.of("link", "jobs")) {
             Order order = new Order(child, Form.DRILL, false, false, "00000000000000d8");
-            assertThatThrownBy(() -> store.history().begin(order))
+            assertThatThrownBy(() -> store.rebuilds().begin(order))
                     .isInstanceOf(StartRefusedException.class)
                     .hasMessageContainingAll(child, "no projection");
         }
@@ -305,7 +305,7 @@ abstract class AttachmentContract<T> extends AttachmentFixture<T> {
             });
             together.await();
             try {
-                store.history().begin(new Order("below", Form.IN_PLACE, true, false, "00000000000000d5"));
+                store.rebuilds().begin(new Order("below", Form.IN_PLACE, true, false, "00000000000000d5"));
             } catch (StartRefusedException late) {
                 assertThat(late).hasMessageContaining("link");
             }

@@ -28,7 +28,7 @@ abstract class BlockContract<T> extends QueueFixture<T> {
 
     @BeforeEach
     void register() {
-        blocks = store.queues().blocks();
+        blocks = store.blocks();
         instanceNo = registerAndEnqueue(InstanceSpec.of(ID), List.of());
         entity = read(assets(0)).get(0).entityNo();
     }

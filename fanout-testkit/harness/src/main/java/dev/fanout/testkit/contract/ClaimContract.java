@@ -13,7 +13,7 @@ import dev.fanout.internal.store.Claims.Claim;
 import dev.fanout.internal.store.Claims.Dead;
 import dev.fanout.internal.store.Claims.Holding;
 import dev.fanout.internal.store.Claims.InstanceQueue;
-import dev.fanout.internal.store.EventDiscards;
+import dev.fanout.internal.store.EventRequests;
 import dev.fanout.internal.store.LogRecord;
 import dev.fanout.internal.store.Queues.Enqueued;
 import dev.fanout.internal.store.Storage;
@@ -193,7 +193,7 @@ abstract class ClaimContract<T> extends QueueFixture<T> {
 
     @Test
     void an_event_is_discarded_where_it_fails_but_not_while_it_is_in_flight() {
-        EventDiscards discards = store.eventDiscards();
+        EventRequests discards = store.eventRequests();
         long instanceNo = registerAndEnqueue(InstanceSpec.of("actor"));
         long idle = registerAndEnqueue(InstanceSpec.of("idle"));
         EntityRef a = AppendBuilder.asset("a");
@@ -493,7 +493,7 @@ abstract class ClaimContract<T> extends QueueFixture<T> {
         claims.hold(claim(instanceNo, 1), FAILED);
         Instant later = store.retention().now().plus(Duration.ofHours(1));
         removeUnread(take("retention"), assets(0), 0, later, 100);
-        store.history().prune(later, 0, 100);
+        store.pruning().prune(later, 0, 100);
         assertThat(claims.depths(QUEUE, TENANT, Optional.of("slow"), 1).get(0).items())
                 .isEqualTo(9);
         for (String id : List.of("a", "b", "c")) {

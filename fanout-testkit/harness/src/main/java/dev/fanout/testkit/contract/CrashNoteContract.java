@@ -4,23 +4,23 @@ package dev.fanout.testkit.contract;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.fanout.internal.store.CrashNotes;
-import dev.fanout.internal.store.CrashNotes.Crashes;
 import dev.fanout.internal.store.FencedException;
 import dev.fanout.internal.store.Lease;
+import dev.fanout.internal.store.Leases;
+import dev.fanout.internal.store.Leases.Crashes;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests {@link CrashNotes}, on a lease with an open note. */
+/** Tests {@link Leases}, on a lease with an open note. */
 abstract class CrashNoteContract<T> extends StoreFixture<T> {
 
-    private CrashNotes notes;
+    private Leases notes;
     private Lease lease;
 
     @BeforeEach
     void openNote() {
-        notes = store.crashNotes();
+        notes = store.leases();
         lease = take("child/table/0");
         notes.openNote(lease, "a");
     }

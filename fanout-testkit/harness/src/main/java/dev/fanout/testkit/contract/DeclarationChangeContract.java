@@ -15,11 +15,11 @@ import dev.fanout.internal.store.Cursors.Checkpoint;
 import dev.fanout.internal.store.Cursors.Counts;
 import dev.fanout.internal.store.Declaration;
 import dev.fanout.internal.store.FencedException;
-import dev.fanout.internal.store.History.Order;
 import dev.fanout.internal.store.Layout;
 import dev.fanout.internal.store.Layout.Attachment;
 import dev.fanout.internal.store.Lease;
 import dev.fanout.internal.store.Queues.Registration;
+import dev.fanout.internal.store.RebuildRecords.Order;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -59,7 +59,7 @@ abstract class DeclarationChangeContract<T> extends AttachmentFixture<T> {
 
     @Test
     void a_projection_changes_its_kind_and_keeps_its_attachment() throws Exception {
-        store.history().begin(new Order("search", Form.BESIDE, false, false, "00000000000000d1"));
+        store.rebuilds().begin(new Order("search", Form.BESIDE, false, false, "00000000000000d1"));
         for (String kind : List.of("PLAIN", "TRANSACTIONAL", "SELF_GATED", "TRANSACTIONAL", "PLAIN", "SELF_GATED")) {
             Layout opened = openChildren(declared("search", kind, null));
 
@@ -168,7 +168,7 @@ abstract class DeclarationChangeContract<T> extends AttachmentFixture<T> {
 
     @Test
     void a_rename_keeps_a_running_rebuild_and_fences_its_coordinator() throws Exception {
-        store.history().begin(new Order("search", Form.BESIDE, false, false, "00000000000000d1"));
+        store.rebuilds().begin(new Order("search", Form.BESIDE, false, false, "00000000000000d1"));
         take("rebuild/search");
         take("child/search@1/0");
         int rebuild = surveyed().rebuilds().get(0).no();
@@ -179,7 +179,7 @@ abstract class DeclarationChangeContract<T> extends AttachmentFixture<T> {
         assertThat(surveyed().rebuilds())
                 .singleElement()
                 .matches(running -> running.no() == rebuild && running.child().equals("index"));
-        assertThat(store.history().latest("index")).isPresent();
+        assertThat(store.rebuilds().latest("index")).isPresent();
         assertThat(store.leases().survey().ended()).contains("rebuild/search", "child/search@1/0");
     }
 

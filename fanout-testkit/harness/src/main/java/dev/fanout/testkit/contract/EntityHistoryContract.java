@@ -9,8 +9,9 @@ import dev.fanout.Event;
 import dev.fanout.HistoryPage;
 import dev.fanout.internal.store.FencedException;
 import dev.fanout.internal.store.History;
-import dev.fanout.internal.store.History.Expired;
 import dev.fanout.internal.store.Lease;
+import dev.fanout.internal.store.Pruning;
+import dev.fanout.internal.store.Pruning.Expired;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -19,18 +20,20 @@ import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests {@code History.readEntity} and {@code History.expire}. */
+/** Tests {@code History.readEntity} and {@code Pruning.expire}. */
 abstract class EntityHistoryContract<T> extends StoreFixture<T> {
 
     private static final EntityRef FIRST = AppendBuilder.asset("1");
 
     private History history;
+    private Pruning pruning;
     private Lease lease;
     private Instant later;
 
     @BeforeEach
     void begin() {
         history = store.history();
+        pruning = store.pruning();
         lease = take("retention");
         later = store.retention().now().plus(Duration.ofHours(1));
     }
@@ -112,16 +115,16 @@ abstract class EntityHistoryContract<T> extends StoreFixture<T> {
     @Test
     void expiry_proceeds_in_batches_and_keeps_the_newest_event() throws Exception {
         appended(AppendBuilder.to("1").event().event().event().event().event());
-        assertThat(history.expire(lease, later.minus(Duration.ofHours(2)), Set.of(), 0, 2))
+        assertThat(pruning.expire(lease, later.minus(Duration.ofHours(2)), Set.of(), 0, 2))
                 .isEqualTo(new Expired(0, 0, false, Set.of()));
 
-        Expired first = history.expire(lease, later, Set.of(), 0, 3);
+        Expired first = pruning.expire(lease, later, Set.of(), 0, 3);
         assertThat(first.events()).isEqualTo(3);
         assertThat(first.more()).isTrue();
-        Expired second = history.expire(lease, later, Set.of(), first.last(), 3);
+        Expired second = pruning.expire(lease, later, Set.of(), first.last(), 3);
         assertThat(second.events()).isEqualTo(1);
         assertThat(second.more()).isFalse();
-        assertThat(history.expire(lease, later, Set.of(), second.last(), 3))
+        assertThat(pruning.expire(lease, later, Set.of(), second.last(), 3))
                 .isEqualTo(new Expired(0, second.last(), false, Set.of()));
         assertThat(history.readEntity(FIRST, 0, 10, 1_000).oldestVersion()).isEqualTo(5);
         assertThat(stored("1")).containsExactly(5L);
@@ -130,12 +133,12 @@ abstract class EntityHistoryContract<T> extends StoreFixture<T> {
     @Test
     void expiry_leaves_no_gap_after_an_event_that_an_earlier_batch_kept() throws Exception {
         appended(AppendBuilder.to("1").event());
-        long position = history.expire(lease, later, Set.of(), 0, 10).last();
+        long position = pruning.expire(lease, later, Set.of(), 0, 10).last();
         appended(AppendBuilder.to("1").event().event());
 
-        assertThat(history.expire(lease, later, Set.of(), position, 10).events())
+        assertThat(pruning.expire(lease, later, Set.of(), position, 10).events())
                 .isZero();
-        assertThat(history.expire(lease, later, Set.of(), 0, 10).events()).isEqualTo(2);
+        assertThat(pruning.expire(lease, later, Set.of(), 0, 10).events()).isEqualTo(2);
     }
 
     @Test
@@ -150,10 +153,10 @@ abstract class EntityHistoryContract<T> extends StoreFixture<T> {
         emptyLogs();
 
         Set<Integer> needed = Set.of(assets(0).stream());
-        assertThat(history.expire(lease, later, needed, 0, 10).needed()).isEqualTo(needed);
+        assertThat(pruning.expire(lease, later, needed, 0, 10).needed()).isEqualTo(needed);
         assertThat(stored("1")).containsExactly(2L, 3L, 4L);
         assertThat(stored("2")).containsExactly(2L);
-        assertThat(history.pruned()).containsOnlyKeys(audit().stream());
+        assertThat(pruning.pruned()).containsOnlyKeys(audit().stream());
     }
 
     @Test
@@ -164,14 +167,14 @@ abstract class EntityHistoryContract<T> extends StoreFixture<T> {
         appended(AppendBuilder.to("1").event());
         appended(AppendBuilder.to("2").event().event());
 
-        Expired inOutbox = history.expire(lease, later, Set.of(), 0, 10);
+        Expired inOutbox = pruning.expire(lease, later, Set.of(), 0, 10);
         assertThat(inOutbox.events()).isZero();
         placed(new PollBuilder(takeLane()));
-        Expired inLog = history.expire(lease, later, Set.of(), inOutbox.last(), 5);
+        Expired inLog = pruning.expire(lease, later, Set.of(), inOutbox.last(), 5);
         assertThat(inLog.events()).isZero();
         assertThat(inLog.more()).isFalse();
         emptyLogs();
-        history.expire(lease, later, Set.of(), inLog.last(), 10);
+        pruning.expire(lease, later, Set.of(), inLog.last(), 10);
 
         assertThat(stored("idle")).containsExactly(1L, 2L);
         assertThat(stored("1")).containsExactly(2L, 3L);
@@ -186,12 +189,12 @@ abstract class EntityHistoryContract<T> extends StoreFixture<T> {
         appended(AppendBuilder.to("idle").event().event());
         placed(new PollBuilder(lane));
 
-        History.Pruned first = history.prune(later, 0, 1);
+        Pruning.Pruned first = pruning.prune(later, 0, 1);
         assertThat(stored("1")).containsExactly(2L);
         appended(AppendBuilder.to("2").event(route(assets(1))));
         placed(new PollBuilder(lane));
         emptyLogs();
-        history.prune(later, first.last(), 10);
+        pruning.prune(later, first.last(), 10);
 
         assertThat(stored("idle")).containsExactly(1L, 2L, 3L);
     }
@@ -201,7 +204,7 @@ abstract class EntityHistoryContract<T> extends StoreFixture<T> {
         appended(AppendBuilder.to("1").event().event());
         takeOver(lease);
 
-        assertThatThrownBy(() -> history.expire(lease, later, Set.of(), 0, 10)).isInstanceOf(FencedException.class);
+        assertThatThrownBy(() -> pruning.expire(lease, later, Set.of(), 0, 10)).isInstanceOf(FencedException.class);
         assertThat(stored("1")).containsExactly(1L, 2L);
     }
 

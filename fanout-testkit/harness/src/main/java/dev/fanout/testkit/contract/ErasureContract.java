@@ -225,7 +225,7 @@ abstract class ErasureContract<T> extends QueueFixture<T> {
     void a_stream_that_only_pruned_events_reached_gets_the_tombstone() throws Exception {
         appended(AppendBuilder.to("a").event());
         removeUnread(take("retention"), assets(0), 0, store.retention().now().plus(GRACE), 100);
-        store.history().prune(store.retention().now().plus(GRACE), 0, 100);
+        store.pruning().prune(store.retention().now().plus(GRACE), 0, 100);
         assertThat(store.log().event(A, 3)).isEmpty();
 
         erasures.erase(List.of(A));
@@ -364,7 +364,7 @@ abstract class ErasureContract<T> extends QueueFixture<T> {
         assertThat(claims.dead(List.of(instanceNo), 10))
                 .extracting(Dead::cause)
                 .containsExactlyInAnyOrder(Erasures.CAUSE, "mail");
-        assertThat(store.queues().blocks().of(QUEUE, 0))
+        assertThat(store.blocks().of(QUEUE, 0))
                 .containsExactly(new Block(instanceNo, ofA.entityNo(), 3, false, Erasures.CAUSE, true));
         assertThat(store.queues().list(QUEUE, TENANT, 10))
                 .extracting(Queue.Instance::cause)

@@ -4,32 +4,32 @@ package dev.fanout.testkit.contract;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.fanout.EntityRef;
-import dev.fanout.internal.store.EventDiscards;
-import dev.fanout.internal.store.EventDiscards.Discard;
+import dev.fanout.internal.store.EventRequests;
+import dev.fanout.internal.store.EventRequests.Request;
 import dev.fanout.internal.store.Layout.Attachment;
 import dev.fanout.internal.store.Lease;
 import dev.fanout.internal.store.Leases.Asked;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests {@link EventDiscards}, on an open request. */
+/** Tests {@link EventRequests}, on an open request. */
 abstract class EventDiscardContract<T> extends StoreFixture<T> {
 
     private static final EntityRef ENTITY = AppendBuilder.asset("a");
 
-    private EventDiscards discards;
+    private EventRequests discards;
     private Attachment child;
     private Lease lease;
-    private Discard open;
+    private Request open;
 
     @BeforeEach
     void request() throws Exception {
-        discards = store.eventDiscards();
+        discards = store.eventRequests();
         child = child("table");
         lease = take("child/table/1");
         appended(AppendBuilder.to(ENTITY).event(route(assets(1))));
         discards.request(child, 1, ENTITY, 1);
-        open = discards.discards(child).get(0);
+        open = discards.requests(child).get(0);
     }
 
     @Test
@@ -37,8 +37,8 @@ abstract class EventDiscardContract<T> extends StoreFixture<T> {
         discards.request(child, 1, ENTITY, 1);
         discards.request(child, 1, EntityRef.of("asset", "unknown"), 1);
 
-        assertThat(discards.discards(child)).containsExactly(new Discard(open.entityNo(), ENTITY, 1, 1, false));
-        assertThat(discards.discards(ofAnotherEpoch(child))).isEmpty();
+        assertThat(discards.requests(child)).containsExactly(new Request(open.entityNo(), ENTITY, 1, 1, false));
+        assertThat(discards.requests(ofAnotherEpoch(child))).isEmpty();
         assertThat(store.leases().survey().asked()).containsExactly(new Asked(child.no(), 1));
     }
 
@@ -48,7 +48,7 @@ abstract class EventDiscardContract<T> extends StoreFixture<T> {
         assertThat(discards.remove(child, open)).isFalse();
         discards.request(child, 1, ENTITY, 1);
 
-        assertThat(discards.discards(child)).singleElement().matches(Discard::accepted);
+        assertThat(discards.requests(child)).singleElement().matches(Request::accepted);
         assertThat(store.leases().survey().asked()).isEmpty();
     }
 
@@ -57,7 +57,7 @@ abstract class EventDiscardContract<T> extends StoreFixture<T> {
         assertThat(discards.remove(child, open)).isTrue();
 
         assertThat(discards.accept(lease, child, open)).isFalse();
-        assertThat(discards.discards(child)).isEmpty();
+        assertThat(discards.requests(child)).isEmpty();
     }
 
     @Test
@@ -65,6 +65,6 @@ abstract class EventDiscardContract<T> extends StoreFixture<T> {
         takeOver(lease);
 
         assertThat(discards.accept(lease, child, open)).isFalse();
-        assertThat(discards.discards(child)).containsExactly(open);
+        assertThat(discards.requests(child)).containsExactly(open);
     }
 }

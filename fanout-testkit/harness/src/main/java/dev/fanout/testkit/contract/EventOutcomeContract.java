@@ -16,14 +16,14 @@ import dev.fanout.internal.store.Cursors.Cursor;
 import dev.fanout.internal.store.Cursors.Freed;
 import dev.fanout.internal.store.Cursors.GivenUp;
 import dev.fanout.internal.store.Cursors.Parking;
-import dev.fanout.internal.store.EventDiscards;
-import dev.fanout.internal.store.EventDiscards.Fallback;
 import dev.fanout.internal.store.EventOutcome;
-import dev.fanout.internal.store.History.Rule;
+import dev.fanout.internal.store.EventOutcomes;
+import dev.fanout.internal.store.EventOutcomes.Fallback;
 import dev.fanout.internal.store.Layout.Attachment;
 import dev.fanout.internal.store.Lease;
 import dev.fanout.internal.store.LogRecord;
 import dev.fanout.internal.store.Parked;
+import dev.fanout.internal.store.Pruning.Rule;
 import dev.fanout.internal.store.Queues.Enqueued;
 import java.time.Duration;
 import java.time.Instant;
@@ -40,7 +40,7 @@ abstract class EventOutcomeContract<T> extends QueueFixture<T> {
 
     private static final Parked.Position NEWEST = new Parked.Position(Parked.UNBOUNDED, 0);
 
-    private EventDiscards outcomes;
+    private EventOutcomes outcomes;
     private Attachment child;
     private Lease owner;
     private List<LogRecord> ofA;
@@ -49,7 +49,7 @@ abstract class EventOutcomeContract<T> extends QueueFixture<T> {
 
     @BeforeEach
     void setUp() {
-        outcomes = store.eventDiscards();
+        outcomes = store.eventOutcomes();
         child = child("search");
         owner = take("child/search/0");
         a = read(assets(0)).get(0).entityNo();
@@ -88,9 +88,10 @@ abstract class EventOutcomeContract<T> extends QueueFixture<T> {
 
     @Test
     void an_accepted_request_reads_as_discarded_before_its_checkpoint() {
-        outcomes.request(child, 0, AppendBuilder.asset("a"), 2);
+        store.eventRequests().request(child, 0, AppendBuilder.asset("a"), 2);
         assertThat(ofChild(a)).isEmpty();
-        outcomes.accept(owner, child, outcomes.discards(child).get(0));
+        store.eventRequests()
+                .accept(owner, child, store.eventRequests().requests(child).get(0));
         assertThat(ofChild(a)).containsExactly("2 discarded");
 
         checkpoint(givingUp(new GivenUp(a, 2, DISCARDED)));
@@ -129,12 +130,12 @@ abstract class EventOutcomeContract<T> extends QueueFixture<T> {
 
     @Test
     void pruning_on_request_removes_an_outcome_with_its_event() {
-        assertPruned((retention, later) -> store.history().prune(later, 0, 100));
+        assertPruned((retention, later) -> store.pruning().prune(later, 0, 100));
     }
 
     @Test
     void expiry_removes_an_outcome_with_its_event() {
-        assertPruned((retention, later) -> store.history().expire(retention, later, Set.of(), 0, 100));
+        assertPruned((retention, later) -> store.pruning().expire(retention, later, Set.of(), 0, 100));
     }
 
     @Test
@@ -142,7 +143,7 @@ abstract class EventOutcomeContract<T> extends QueueFixture<T> {
         int stream = assets(0).stream();
         Rule latest = new Rule(List.of(stream), Set.of(stream), Set.of(), Optional.empty());
 
-        assertPruned((retention, later) -> store.history().prune(retention, latest, later, 0, 100));
+        assertPruned((retention, later) -> store.pruning().prune(retention, latest, later, 0, 100));
     }
 
     @Test
@@ -188,7 +189,7 @@ abstract class EventOutcomeContract<T> extends QueueFixture<T> {
         claims.hold(claim(mail, 1), FAILED);
         claims.acknowledge(claim(mail, 1));
         claims.hold(claim(mail, 1), new Holding(false, MINUTE, true, ATTEMPTS, "broken"));
-        outcomes.discardItems(QUEUE, AppendBuilder.asset("a"), 2);
+        store.eventRequests().discardItems(QUEUE, AppendBuilder.asset("a"), 2);
         claims.acknowledge(claim(mail, 1));
 
         assertThat(items()).containsExactly("mail 2 discarded: broken", "mail 3 done");
@@ -202,7 +203,7 @@ abstract class EventOutcomeContract<T> extends QueueFixture<T> {
         enqueue(new Enqueued(List.of(), List.of(), Set.of(), parked, Map.of()));
         assertThat(items()).containsExactly("mail 1 parked: broken", "mail 2 parked: broken");
 
-        store.queues().blocks().unpark(QUEUE, TENANT, "mail", Optional.empty(), Parked.Action.DISCARD);
+        store.blocks().unpark(QUEUE, TENANT, "mail", Optional.empty(), Parked.Action.DISCARD);
 
         assertThat(items()).containsExactly("mail 1 discarded", "mail 2 discarded");
     }

@@ -97,7 +97,7 @@ abstract class GainContract<T> extends RebuildFixture<T> {
     @Test
     void a_rebuild_voids_a_gain_and_a_reattachment_before_its_end_adds_one_without_roots() throws Exception {
         Gain gain = gained();
-        history.begin(IN_PLACE);
+        rebuilds.begin(IN_PLACE);
         gains.settle(gain.attachment(), gain.id(), null, List.of(LACKING));
         assertThat(gains("search")).isEmpty();
         assertThat(isReported()).isFalse();

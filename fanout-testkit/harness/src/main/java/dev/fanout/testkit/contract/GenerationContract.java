@@ -8,7 +8,6 @@ import dev.fanout.Rebuild.Form;
 import dev.fanout.Rebuild.State;
 import dev.fanout.Status.Problem;
 import dev.fanout.internal.problem.ProblemKind;
-import dev.fanout.internal.store.AcceptedLosses;
 import dev.fanout.internal.store.Cursors.Checkpoint;
 import dev.fanout.internal.store.Cursors.Counts;
 import dev.fanout.internal.store.Cursors.Cursor;
@@ -16,15 +15,16 @@ import dev.fanout.internal.store.Cursors.Earlier;
 import dev.fanout.internal.store.Cursors.Gate;
 import dev.fanout.internal.store.Cursors.ParkedRecord;
 import dev.fanout.internal.store.Cursors.Parking;
-import dev.fanout.internal.store.History;
-import dev.fanout.internal.store.History.Beginning;
-import dev.fanout.internal.store.History.Order;
+import dev.fanout.internal.store.Lag;
 import dev.fanout.internal.store.Layout.Attachment;
 import dev.fanout.internal.store.Layout.Rebuilding;
 import dev.fanout.internal.store.Lease;
 import dev.fanout.internal.store.LogRecord;
 import dev.fanout.internal.store.Parked.Action;
 import dev.fanout.internal.store.Parked.Selection;
+import dev.fanout.internal.store.RebuildRecords;
+import dev.fanout.internal.store.RebuildRecords.Beginning;
+import dev.fanout.internal.store.RebuildRecords.Order;
 import dev.fanout.internal.store.RemedyTemplate;
 import java.time.Duration;
 import java.util.List;
@@ -50,7 +50,7 @@ abstract class GenerationContract<T> extends RebuildFixture<T> {
     @Test
     void records_that_are_not_due_are_left_to_the_cursor_if_the_child_never_waited_for_them() throws Exception {
         attachLate();
-        history.begin(IN_PLACE);
+        rebuilds.begin(IN_PLACE);
         assertThat(cursor("search")).isEqualTo(Cursor.START);
         assertThat(store.cursors().cursor(stored("search").attachment(), 1)).isEqualTo(Cursor.START);
     }
@@ -62,25 +62,25 @@ abstract class GenerationContract<T> extends RebuildFixture<T> {
         placed(new PollBuilder(takeFree("lane/" + PollBuilder.LANE)));
         store.cursors()
                 .advance(checkpoint(takeFree("child/search/0"), stored("search").attachment(), 1, Counts.NONE));
-        history.begin(IN_PLACE);
+        rebuilds.begin(IN_PLACE);
         assertThat(cursor("search")).isEqualTo(new Cursor(0, 4, Counts.NONE));
     }
 
     @Test
     void a_new_generation_does_not_wait_for_records_that_the_child_has_not_received() throws Exception {
         attachLate();
-        history.begin(BESIDE);
+        rebuilds.begin(BESIDE);
         assertThat(cursor("search@1")).isEqualTo(Cursor.START);
         complete(running(), take("child/search@1/0"), 0);
         complete(running(), take("child/search@1/1"), 1);
-        assertThat(history.proceed(take("rebuild/search"), running(), State.FILLING))
+        assertThat(rebuilds.proceed(take("rebuild/search"), running(), State.FILLING))
                 .isTrue();
         assertThat(cursor("search")).isEqualTo(Cursor.START);
     }
 
     @Test
     void an_event_parked_as_a_replay_by_a_new_generation_stays_one_unless_it_was_new_to_the_child() throws Exception {
-        history.begin(BESIDE);
+        rebuilds.begin(BESIDE);
         publishThree();
         Attachment generation = stored("search@1").attachment();
         List<LogRecord> records = read(assets(0));
@@ -92,11 +92,11 @@ abstract class GenerationContract<T> extends RebuildFixture<T> {
 
         complete(running(), backfilling, 0);
         complete(running(), take("child/search@1/1"), 1);
-        assertThat(history.proceed(take("rebuild/search"), running(), State.FILLING))
+        assertThat(rebuilds.proceed(take("rebuild/search"), running(), State.FILLING))
                 .as("only the child has applied version 1")
                 .isFalse();
-        assertThat(history.forceSwitch("search")).isTrue();
-        assertThat(history.proceed(takeFree("rebuild/search"), running(), State.FILLING))
+        assertThat(rebuilds.forceSwitch("search")).isTrue();
+        assertThat(rebuilds.proceed(takeFree("rebuild/search"), running(), State.FILLING))
                 .isTrue();
         assertThat(parked(generation))
                 .containsExactly(
@@ -108,7 +108,7 @@ abstract class GenerationContract<T> extends RebuildFixture<T> {
     @Test
     void a_generation_that_has_discarded_an_event_of_the_child_switches_only_if_forced() throws Exception {
         deliverAhead();
-        history.begin(BESIDE);
+        rebuilds.begin(BESIDE);
         Attachment generation = stored("search@1").attachment();
         Lease backfilling = take("child/search@1/0");
         store.cursors()
@@ -120,33 +120,33 @@ abstract class GenerationContract<T> extends RebuildFixture<T> {
         complete(running(), backfilling, 0);
         complete(running(), take("child/search@1/1"), 1);
         Lease lease = take("rebuild/search");
-        assertThat(history.proceed(lease, running(), State.FILLING)).isFalse();
+        assertThat(rebuilds.proceed(lease, running(), State.FILLING)).isFalse();
         assertThat(latest().cause().orElseThrow()).contains("has parked").endsWith("first failure: no");
         assertThat(problems()).containsExactly("switch_blocked search");
 
         store.parked().request(generation, Selection.ALL, Action.DISCARD);
-        assertThat(history.proceed(lease, running(), State.FILLING)).isFalse();
+        assertThat(rebuilds.proceed(lease, running(), State.FILLING)).isFalse();
         assertThat(latest().cause().orElseThrow()).contains("has discarded");
 
-        assertThat(history.forceSwitch("search")).isTrue();
-        assertThat(history.proceed(lease, running(), State.FILLING)).isTrue();
+        assertThat(rebuilds.forceSwitch("search")).isTrue();
+        assertThat(rebuilds.proceed(lease, running(), State.FILLING)).isTrue();
         assertThat(stored("search").needsRebuild()).isTrue();
         assertThat(problems()).isEmpty();
     }
 
     @Test
     void a_generation_whose_store_was_emptied_does_not_switch() {
-        history.begin(BESIDE);
+        rebuilds.begin(BESIDE);
         Attachment generation = stored("search@1").attachment();
-        history.checkStoreId(generation, "first");
-        history.checkStoreId(generation, "second");
+        rebuilds.checkStoreId(generation, "first");
+        rebuilds.checkStoreId(generation, "second");
         complete(running(), take("child/search@1/0"), 0);
         complete(running(), take("child/search@1/1"), 1);
-        assertThat(history.proceed(take("rebuild/search"), running(), State.FILLING))
+        assertThat(rebuilds.proceed(take("rebuild/search"), running(), State.FILLING))
                 .isFalse();
         assertThat(problems()).containsExactlyInAnyOrder("store_emptied search@1", "switch_blocked search");
 
-        history.cancel("search");
+        rebuilds.cancel("search");
         assertThat(problems()).isEmpty();
         assertThat(stored("search").needsRebuild()).isFalse();
     }
@@ -154,40 +154,41 @@ abstract class GenerationContract<T> extends RebuildFixture<T> {
     @Test
     void a_changed_store_id_marks_the_child_until_its_epoch_ends() {
         Attachment child = stored("search").attachment();
-        assertThat(history.checkStoreId(child, "first")).isFalse();
-        assertThat(history.checkStoreId(child, "first")).isFalse();
+        assertThat(rebuilds.checkStoreId(child, "first")).isFalse();
+        assertThat(rebuilds.checkStoreId(child, "first")).isFalse();
         assertThat(problems()).isEmpty();
-        assertThat(history.checkStoreId(child, "second")).isTrue();
-        assertThat(history.checkStoreId(child, "first")).isFalse();
+        assertThat(rebuilds.checkStoreId(child, "second")).isTrue();
+        assertThat(rebuilds.checkStoreId(child, "first")).isFalse();
         assertThat(stored("search").needsRebuild()).isTrue();
         assertThat(problems()).containsExactly("store_emptied search");
 
-        history.begin(IN_PLACE);
-        assertThat(history.checkStoreId(child, "stale")).isFalse();
-        assertThat(history.checkStoreId(stored("search").attachment(), "third")).isFalse();
+        rebuilds.begin(IN_PLACE);
+        assertThat(rebuilds.checkStoreId(child, "stale")).isFalse();
+        assertThat(rebuilds.checkStoreId(stored("search").attachment(), "third"))
+                .isFalse();
         assertThat(problems()).isEmpty();
     }
 
     @Test
     void an_accepted_loss_is_hidden_until_the_next_one() {
         Attachment child = stored("search").attachment();
-        history.checkStoreId(child, "first");
-        history.checkStoreId(child, "second");
+        rebuilds.checkStoreId(child, "first");
+        rebuilds.checkStoreId(child, "second");
 
         accept(ProblemKind.STORE_EMPTIED);
-        assertThat(history.checkStoreId(child, "second")).isFalse();
+        assertThat(rebuilds.checkStoreId(child, "second")).isFalse();
         assertThat(problems()).isEmpty();
         assertThat(showsNeedForRebuild()).isFalse();
         assertThat(stored("search").needsRebuild())
                 .as("the mark that erasure reads")
                 .isTrue();
 
-        assertThat(history.checkStoreId(child, "third")).isTrue();
+        assertThat(rebuilds.checkStoreId(child, "third")).isTrue();
         assertThat(problems()).containsExactly("store_emptied search");
         assertThat(showsNeedForRebuild()).isTrue();
 
         accept(ProblemKind.NEEDS_REBUILD);
-        history.begin(IN_PLACE);
+        rebuilds.begin(IN_PLACE);
         accept(ProblemKind.NEEDS_REBUILD);
         assertThat(showsNeedForRebuild()).as("during a rebuild").isTrue();
     }
@@ -207,7 +208,7 @@ abstract class GenerationContract<T> extends RebuildFixture<T> {
 
     @Test
     void unrouted_events_are_accepted_for_the_reported_entity_type_until_a_child_is_attached() {
-        AcceptedLosses losses = store.acceptedLosses();
+        Lag losses = store.lag();
         int stream = assets(0).stream();
         ProblemKind kind = ProblemKind.EVENTS_NOT_ROUTED;
         losses.accept(kind.id(), "assets");
@@ -225,7 +226,7 @@ abstract class GenerationContract<T> extends RebuildFixture<T> {
 
     @Test
     void unrouted_events_are_accepted_for_the_stored_entity_types_whatever_the_cause_says() {
-        AcceptedLosses losses = store.acceptedLosses();
+        Lag losses = store.lag();
         int stream = assets(0).stream();
         var problem = ProblemKind.EVENTS_NOT_ROUTED.problem("assets", "other words", "Resolve it.");
 
@@ -249,7 +250,7 @@ abstract class GenerationContract<T> extends RebuildFixture<T> {
     }
 
     private void accept(ProblemKind kind) {
-        AcceptedLosses losses = store.acceptedLosses();
+        Lag losses = store.lag();
         losses.accept(kind.id(), "search");
     }
 
@@ -335,7 +336,7 @@ abstract class GenerationContract<T> extends RebuildFixture<T> {
         long entity = entityNo();
         assertThat(earlier(0)).isEqualTo(Earlier.NOTHING);
 
-        history.begin(IN_PLACE);
+        rebuilds.begin(IN_PLACE);
         Earlier always = new Earlier(ALL, Map.of(entity, 1L));
         assertThat(earlier(0)).isEqualTo(always);
         attachments.sweep(1_000);
@@ -355,10 +356,10 @@ abstract class GenerationContract<T> extends RebuildFixture<T> {
 
     private void backfill(Lease first) {
         Lease lead = take("rebuild/search");
-        history.proceed(lead, running(), State.EMPTYING);
+        rebuilds.proceed(lead, running(), State.EMPTYING);
         complete(running(), first, 0);
         complete(running(), takeFree("child/search/1"), 1);
-        assertThat(history.proceed(lead, running(), State.FILLING)).isTrue();
+        assertThat(rebuilds.proceed(lead, running(), State.FILLING)).isTrue();
     }
 
     /** The child's stream may receive every event again. */
@@ -368,12 +369,12 @@ abstract class GenerationContract<T> extends RebuildFixture<T> {
         Checkpoint passed = ahead(take("child/search/0"), stored("search").attachment(), 3);
         store.cursors().advance(passed);
         store.cursors().advance(checkpoint(passed.lease(), passed.attachment(), 3, Counts.NONE));
-        history.begin(IN_PLACE);
-        history.cancel("search");
+        rebuilds.begin(IN_PLACE);
+        rebuilds.cancel("search");
         attachments.sweep(1_000);
         assertThat(earlier(0)).isEqualTo(new Earlier(ALL, Map.of(entityNo(), 3L)));
 
-        history.begin(IN_PLACE);
+        rebuilds.begin(IN_PLACE);
         backfill(takeFree("child/search/0"));
         attachments.sweep(1_000);
         assertThat(earlier(0)).isEqualTo(Earlier.NOTHING);
@@ -403,17 +404,18 @@ abstract class GenerationContract<T> extends RebuildFixture<T> {
                 stored("search").attachment(),
                 List.of(records.get(0).asReplayed(), records.get(1), records.get(2)));
 
-        for (int rebuilds = 0; rebuilds < 2; rebuilds++) {
-            history.begin(IN_PLACE);
+        for (int i = 0; i < 2; i++) {
+            rebuilds.begin(IN_PLACE);
             attachments.sweep(1_000);
-            assertThat(history.parkedBefore(running(), 0)).isEqualTo(Map.of(entityNo(), new History.Versions(2, 3)));
-            history.cancel("search");
+            assertThat(rebuilds.parkedBefore(running(), 0))
+                    .isEqualTo(Map.of(entityNo(), new RebuildRecords.Versions(2, 3)));
+            rebuilds.cancel("search");
         }
     }
 
     @Test
     void ignored_appends_count_for_the_rebuild_if_their_transaction_commits() throws Exception {
-        history.begin(BESIDE);
+        rebuilds.begin(BESIDE);
         Attachment generation = stored("search@1").attachment();
 
         countIgnored(generation, 2);
@@ -473,15 +475,15 @@ abstract class GenerationContract<T> extends RebuildFixture<T> {
     void earlier_gates_survive_a_cancelled_rebuild_and_the_next_one() throws Exception {
         deliverAhead();
         long entity = entityNo();
-        history.begin(IN_PLACE);
-        history.cancel("search");
+        rebuilds.begin(IN_PLACE);
+        rebuilds.cancel("search");
         assertThat(earlier(0).versions()).containsExactly(Map.entry(entity, 1L));
-        history.begin(IN_PLACE);
+        rebuilds.begin(IN_PLACE);
         assertThat(earlier(0).versions()).containsExactly(Map.entry(entity, 1L));
         Lease lease = takeFree("child/search/0");
         store.cursors().advance(ahead(lease, stored("search").attachment(), 2));
-        history.cancel("search");
-        history.begin(IN_PLACE);
+        rebuilds.cancel("search");
+        rebuilds.begin(IN_PLACE);
         assertThat(earlier(0).versions()).containsExactly(Map.entry(entity, 2L));
 
         attachments.detach("search");
@@ -492,10 +494,10 @@ abstract class GenerationContract<T> extends RebuildFixture<T> {
     @Test
     void earlier_gates_are_visible_to_the_generation_that_replaces_the_child() throws Exception {
         deliverAhead();
-        history.begin(BESIDE);
+        rebuilds.begin(BESIDE);
         complete(running(), take("child/search@1/0"), 0);
         complete(running(), take("child/search@1/1"), 1);
-        assertThat(history.proceed(take("rebuild/search"), running(), State.FILLING))
+        assertThat(rebuilds.proceed(take("rebuild/search"), running(), State.FILLING))
                 .isTrue();
         assertThat(earlier(0)).isEqualTo(new Earlier(3, Map.of(entityNo(), 1L)));
     }
@@ -510,7 +512,7 @@ abstract class GenerationContract<T> extends RebuildFixture<T> {
                 .as("the previous owner can still write checkpoints")
                 .containsEntry(entity, new Gate(1, false));
 
-        history.begin(IN_PLACE);
+        rebuilds.begin(IN_PLACE);
         store.cursors().delivered(before, Map.of(entity, 2L));
         store.cursors().delivered(before, Map.of(entity, 1L));
         assertThat(earlier(0).versions()).containsExactly(Map.entry(entity, 2L));
@@ -522,10 +524,10 @@ abstract class GenerationContract<T> extends RebuildFixture<T> {
     void earlier_gates_cover_records_that_the_old_owner_delivers_after_a_switch() throws Exception {
         Attachment before = stored("search").attachment();
         take("child/search/0");
-        history.begin(BESIDE);
+        rebuilds.begin(BESIDE);
         complete(running(), take("child/search@1/0"), 0);
         complete(running(), take("child/search@1/1"), 1);
-        assertThat(history.proceed(take("rebuild/search"), running(), State.FILLING))
+        assertThat(rebuilds.proceed(take("rebuild/search"), running(), State.FILLING))
                 .isTrue();
         attachments.sweep(1_000);
 
@@ -545,83 +547,83 @@ abstract class GenerationContract<T> extends RebuildFixture<T> {
     @Test
     void earlier_gates_are_dropped_when_everything_is_to_be_redone() throws Exception {
         deliverAhead();
-        history.begin(new Order("search", Form.IN_PLACE, true, true, "00000000000000f3"));
+        rebuilds.begin(new Order("search", Form.IN_PLACE, true, true, "00000000000000f3"));
         assertThat(earlier(0)).isEqualTo(Earlier.NOTHING);
     }
 
     @Test
     void the_entities_that_a_child_receives_in_full_are_recorded() throws Exception {
-        Beginning first = history.beginning("search").orElseThrow();
+        Beginning first = rebuilds.beginning("search").orElseThrow();
         assertThat(first.lastEntity()).isZero();
         attachLate();
-        Beginning late = history.beginning("search").orElseThrow();
+        Beginning late = rebuilds.beginning("search").orElseThrow();
         assertThat(late.lastEntity()).isEqualTo(entityNo());
         assertThat(late.at()).isAfterOrEqualTo(first.at());
 
-        history.begin(IN_PLACE);
-        assertThat(history.beginning("search").orElseThrow().lastEntity())
+        rebuilds.begin(IN_PLACE);
+        assertThat(rebuilds.beginning("search").orElseThrow().lastEntity())
                 .as("the history is complete")
                 .isZero();
         attachments.detach("search");
-        assertThat(history.beginning("search")).isEmpty();
+        assertThat(rebuilds.beginning("search")).isEmpty();
     }
 
     /** A lease cannot fence writes to an external store. */
     @Test
     void a_child_is_marked_if_its_store_was_reset_after_others_had_backfilled_it() {
-        history.begin(IN_PLACE);
+        rebuilds.begin(IN_PLACE);
         Rebuilding rebuild = running();
         Lease lease = take("rebuild/search");
-        assertThat(history.emptied(lease, rebuild))
+        assertThat(rebuilds.emptied(lease, rebuild))
                 .as("the reset is still pending")
                 .isFalse();
-        history.proceed(lease, rebuild, State.EMPTYING);
-        assertThat(history.emptied(lease, rebuild))
+        rebuilds.proceed(lease, rebuild, State.EMPTYING);
+        assertThat(rebuilds.emptied(lease, rebuild))
                 .as("the same owner repeats its reset")
                 .isFalse();
 
         Lease next = takeFree("rebuild/search");
-        assertThat(history.emptied(lease, rebuild)).isTrue();
+        assertThat(rebuilds.emptied(lease, rebuild)).isTrue();
         complete(running(), take("child/search/0"), 0);
         complete(running(), take("child/search/1"), 1);
-        assertThat(history.proceed(next, running(), State.FILLING)).isTrue();
+        assertThat(rebuilds.proceed(next, running(), State.FILLING)).isTrue();
         assertThat(stored("search").needsRebuild()).isTrue();
 
         attachments.pause("search", true);
-        assertThat(history.emptied(lease, rebuild)).as("paused").isTrue();
+        assertThat(rebuilds.emptied(lease, rebuild)).as("paused").isTrue();
         attachments.pause("search", false);
-        history.begin(IN_PLACE);
-        history.cancel("search");
-        assertThat(history.emptied(lease, rebuild)).as("cancelled").isFalse();
+        rebuilds.begin(IN_PLACE);
+        rebuilds.cancel("search");
+        assertThat(rebuilds.emptied(lease, rebuild)).as("cancelled").isFalse();
         assertThat(stored("search").needsRebuild()).isTrue();
         attachments.detach("search");
-        assertThat(history.emptied(lease, rebuild)).as("detached").isFalse();
+        assertThat(rebuilds.emptied(lease, rebuild)).as("detached").isFalse();
         attachments.attach(child("search", "assets", true));
         assertThat(stored("search").needsRebuild()).isFalse();
-        assertThat(history.emptied(lease, rebuild)).as("attached again").isTrue();
+        assertThat(rebuilds.emptied(lease, rebuild)).as("attached again").isTrue();
         assertThat(stored("search").needsRebuild()).isTrue();
     }
 
     @Test
     void neither_a_drill_nor_another_generation_hides_a_stale_reset() {
-        history.begin(IN_PLACE);
+        rebuilds.begin(IN_PLACE);
         Rebuilding rebuild = running();
         Lease lease = take("rebuild/search");
-        history.cancel("search");
+        rebuilds.cancel("search");
         attachments.detach("search");
         attachments.attach(child("search", "assets", true));
-        history.begin(new Order("search", Form.DRILL, false, false, "00000000000000f3"));
-        assertThat(history.emptied(lease, rebuild)).isTrue();
-        history.cancel("search");
-        history.proceed(takeFree("rebuild/search"), running(), State.DROPPING);
+        rebuilds.begin(new Order("search", Form.DRILL, false, false, "00000000000000f3"));
+        assertThat(rebuilds.emptied(lease, rebuild)).isTrue();
+        rebuilds.cancel("search");
+        rebuilds.proceed(takeFree("rebuild/search"), running(), State.DROPPING);
 
-        history.begin(BESIDE);
+        rebuilds.begin(BESIDE);
         complete(running(), take("child/search@2/0"), 0);
         complete(running(), take("child/search@2/1"), 1);
-        assertThat(history.proceed(takeFree("rebuild/search"), running(), State.FILLING))
+        assertThat(rebuilds.proceed(takeFree("rebuild/search"), running(), State.FILLING))
                 .isTrue();
         assertThat(stored("search").needsRebuild()).isFalse();
-        assertThat(history.emptied(lease, rebuild))
+        assertThat(rebuilds.emptied(lease, rebuild))
                 .as("the generation no longer serves")
                 .isFalse();
     }

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.fanout.internal.store.History;
 import dev.fanout.internal.store.History.Numbered;
 import dev.fanout.internal.store.History.Page;
+import dev.fanout.internal.store.Pruning;
 import java.time.Instant;
 import java.util.List;
 import java.util.Set;
@@ -18,10 +19,12 @@ abstract class HistoryContract<T> extends AttachmentFixture<T> {
     private static final long ALL = Long.MAX_VALUE;
 
     private History history;
+    private Pruning pruning;
 
     @BeforeEach
     void poll() {
         history = store.history();
+        pruning = store.pruning();
     }
 
     @Test
@@ -103,16 +106,16 @@ abstract class HistoryContract<T> extends AttachmentFixture<T> {
         appended(AppendBuilder.to("2").event(route(assets(0))));
         appended(AppendBuilder.to("2").event());
         int stream = assets(0).stream();
-        assertThat(history.prunable(Set.of(stream, audit().stream()), now.minusSeconds(3_600)))
+        assertThat(pruning.prunable(Set.of(stream, audit().stream()), now.minusSeconds(3_600)))
                 .isEmpty();
         Instant later = now.plusSeconds(3_600);
-        assertThat(history.prunable(Set.of(stream, audit().stream()), later)).containsExactly(stream);
+        assertThat(pruning.prunable(Set.of(stream, audit().stream()), later)).containsExactly(stream);
 
-        assertThat(history.prune(now.minusSeconds(3_600), 0, 10).events()).isZero();
-        assertThat(history.prune(later, 0, 1).events()).isEqualTo(1);
-        assertThat(history.prune(later, 0, 10).events()).isEqualTo(1);
-        assertThat(history.prune(later, 0, 10).events()).isZero();
-        assertThat(history.pruned())
+        assertThat(pruning.prune(now.minusSeconds(3_600), 0, 10).events()).isZero();
+        assertThat(pruning.prune(later, 0, 1).events()).isEqualTo(1);
+        assertThat(pruning.prune(later, 0, 10).events()).isEqualTo(1);
+        assertThat(pruning.prune(later, 0, 10).events()).isZero();
+        assertThat(pruning.pruned())
                 .as("the pruned event belonged to no stream")
                 .isEmpty();
         assertThat(store.log().event(AppendBuilder.asset("1"), 2)).isEmpty();
@@ -121,7 +124,7 @@ abstract class HistoryContract<T> extends AttachmentFixture<T> {
                 .as("in the outbox")
                 .isPresent();
         placed(new PollBuilder(takeLane()));
-        assertThat(history.prune(later, 0, 10).events()).as("in the log").isZero();
+        assertThat(pruning.prune(later, 0, 10).events()).as("in the log").isZero();
     }
 
     private Page read(long after, int limit, long bytes) {

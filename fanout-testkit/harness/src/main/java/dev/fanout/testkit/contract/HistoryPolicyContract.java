@@ -12,13 +12,14 @@ import dev.fanout.internal.store.Cursors.Cursor;
 import dev.fanout.internal.store.Cursors.Parking;
 import dev.fanout.internal.store.FencedException;
 import dev.fanout.internal.store.History;
-import dev.fanout.internal.store.History.Batch;
 import dev.fanout.internal.store.History.Gap;
-import dev.fanout.internal.store.History.Order;
-import dev.fanout.internal.store.History.Routes;
-import dev.fanout.internal.store.History.Rule;
 import dev.fanout.internal.store.Lease;
 import dev.fanout.internal.store.LogRecord;
+import dev.fanout.internal.store.Pruning;
+import dev.fanout.internal.store.Pruning.Batch;
+import dev.fanout.internal.store.Pruning.Routes;
+import dev.fanout.internal.store.Pruning.Rule;
+import dev.fanout.internal.store.RebuildRecords.Order;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -31,7 +32,8 @@ import org.junit.jupiter.api.Test;
 /** Tests {@code History}. The log contains versions 1 to 3 of the entities a, b and c. */
 abstract class HistoryPolicyContract<T> extends QueueFixture<T> {
 
-    private History policies;
+    private History history;
+    private Pruning pruning;
     private Lease retention;
     private List<LogRecord> records;
     private int stream;
@@ -40,7 +42,8 @@ abstract class HistoryPolicyContract<T> extends QueueFixture<T> {
 
     @BeforeEach
     void setUp() {
-        policies = store.history();
+        history = store.history();
+        pruning = store.pruning();
         retention = take("retention");
         records = read(assets(0));
         stream = assets(0).stream();
@@ -50,19 +53,19 @@ abstract class HistoryPolicyContract<T> extends QueueFixture<T> {
 
     @Test
     void a_policy_stays_listed_after_it_is_set_back() {
-        assertThat(policies.policies()).isEmpty();
-        policies.setPolicy(stream, HistoryPolicy.latest());
-        policies.setPolicy(stream, HistoryPolicy.all());
+        assertThat(pruning.policies()).isEmpty();
+        pruning.setPolicy(stream, HistoryPolicy.latest());
+        pruning.setPolicy(stream, HistoryPolicy.all());
 
-        assertThat(policies.policies()).isEqualTo(Map.of(stream, HistoryPolicy.all()));
+        assertThat(pruning.policies()).isEqualTo(Map.of(stream, HistoryPolicy.all()));
     }
 
     @Test
     void routes_are_found_in_batches() throws Exception {
         appended(AppendBuilder.to("a").event(route(audit())));
 
-        Routes first = policies.routes(0, 9);
-        Routes second = policies.routes(first.last(), 9);
+        Routes first = pruning.routes(0, 9);
+        Routes second = pruning.routes(first.last(), 9);
 
         assertThat(first.first()).containsOnlyKeys(List.of(List.of(stream)));
         assertThat(first.more()).isTrue();
@@ -72,7 +75,7 @@ abstract class HistoryPolicyContract<T> extends QueueFixture<T> {
 
     @Test
     void events_stay_while_the_log_holds_them_or_a_child_has_not_read_them() {
-        assertThat(policies.summarizeLogs()).isFalse();
+        assertThat(pruning.summarizeLogs()).isFalse();
         assertThat(prune(latest).events()).isZero();
         removeUnread(retention, assets(0), 0, later, 100);
 
@@ -81,13 +84,13 @@ abstract class HistoryPolicyContract<T> extends QueueFixture<T> {
 
     @Test
     void the_total_of_a_rebuild_omits_pruned_events() {
-        policies.setPolicy(stream, HistoryPolicy.latest());
+        pruning.setPolicy(stream, HistoryPolicy.latest());
         passAndExpire();
         long pruned = prune(latest).events();
 
-        store.history().begin(new Order("search", Form.IN_PLACE, false, false, "00000000000000d1"));
+        store.rebuilds().begin(new Order("search", Form.IN_PLACE, false, false, "00000000000000d1"));
 
-        assertThat(store.history()
+        assertThat(store.rebuilds()
                         .rebuild(store.leases().survey().layout().rebuilds().get(0))
                         .orElseThrow()
                         .total())
@@ -99,31 +102,31 @@ abstract class HistoryPolicyContract<T> extends QueueFixture<T> {
         long a = records.get(0).entityNo();
         String type = records.get(0).event().type();
         passAndExpire();
-        assertThat(policies.gaps(stream, List.of(a))).isEmpty();
-        assertThat(policies.lacksAppliedEvents(child("search"))).isFalse();
+        assertThat(history.gaps(stream, List.of(a))).isEmpty();
+        assertThat(history.lacksAppliedEvents(child("search"))).isFalse();
 
         assertThat(prune(latest).events()).isEqualTo(6);
 
-        assertThat(policies.gaps(stream, List.of(a))).isEqualTo(Map.of(a, new Gap(3, Map.of(type, 3L), Set.of(type))));
-        assertThat(policies.gaps(audit().stream(), List.of(a))).isEmpty();
-        assertThat(policies.lacksAppliedEvents(child("search"))).isTrue();
-        assertThat(store.history().pruned()).isEmpty();
+        assertThat(history.gaps(stream, List.of(a))).isEqualTo(Map.of(a, new Gap(3, Map.of(type, 3L), Set.of(type))));
+        assertThat(history.gaps(audit().stream(), List.of(a))).isEmpty();
+        assertThat(history.lacksAppliedEvents(child("search"))).isTrue();
+        assertThat(store.pruning().pruned()).isEmpty();
     }
 
     @Test
     void pruning_by_latest_stays_known_after_the_policy_changes() {
-        policies.setPolicy(stream, HistoryPolicy.latest());
+        pruning.setPolicy(stream, HistoryPolicy.latest());
         assertThat(prune(latest).events()).isZero();
-        assertThat(policies.compacted()).isEmpty();
+        assertThat(pruning.compacted()).isEmpty();
         passAndExpire();
         prune(latest);
         assertThat(store.lag().read().historyFrom()).isEmpty();
 
-        policies.setPolicy(stream, HistoryPolicy.all());
+        pruning.setPolicy(stream, HistoryPolicy.all());
 
-        assertThat(policies.compacted()).containsOnlyKeys(stream);
+        assertThat(pruning.compacted()).containsOnlyKeys(stream);
         assertThat(store.lag().read().historyFrom())
-                .contains(policies.compacted().get(stream));
+                .contains(pruning.compacted().get(stream));
     }
 
     @Test
@@ -133,7 +136,7 @@ abstract class HistoryPolicyContract<T> extends QueueFixture<T> {
         assertThat(prune(new Rule(List.of(stream), Set.of(), Set.of(stream), Optional.of(later)))
                         .events())
                 .isEqualTo(8);
-        assertThat(store.history().pruned()).containsOnlyKeys(stream);
+        assertThat(store.pruning().pruned()).containsOnlyKeys(stream);
         assertThat(store.cursors()
                         .gate(child("search"), AppendBuilder.asset("a"))
                         .version())
@@ -150,7 +153,7 @@ abstract class HistoryPolicyContract<T> extends QueueFixture<T> {
     }
 
     private Batch prune(Rule rule) {
-        return policies.prune(retention, rule, later, 0, 100);
+        return pruning.prune(retention, rule, later, 0, 100);
     }
 
     /** Leaves one child, which has applied only the first record, and expires the log. */

@@ -61,13 +61,13 @@ abstract class InclusionContract<T> extends RebuildFixture<T> {
 
     @Test
     void a_source_waits_for_a_rebuild_and_the_children_that_missed_its_events_are_marked() throws Exception {
-        history.begin(IN_PLACE);
+        rebuilds.begin(IN_PLACE);
         declare(ASSETS.including("audit"));
         appended(AppendBuilder.to("a").event(route(audit())));
         assertThat(inclusions.activate(Set.of())).containsExactly(assets(0).stream());
 
-        history.cancel("search");
-        assertThatThrownBy(() -> history.begin(IN_PLACE)).hasMessageContaining("cannot replay the history yet");
+        rebuilds.cancel("search");
+        assertThatThrownBy(() -> rebuilds.begin(IN_PLACE)).hasMessageContaining("cannot replay the history yet");
         assertThat(inclusions.activate(Set.of())).isEmpty();
         assertThat(store.attachments().all()).allMatch(Attachments.Stored::needsRebuild);
     }

@@ -83,7 +83,7 @@ abstract class KeyContract<T> extends StoreFixture<T> {
     void a_key_is_deleted_with_its_events() throws Exception {
         appended(AppendBuilder.to("a").key("cmd-1").event().event());
         Instant later = store.retention().now().plus(Duration.ofHours(1));
-        assertThat(store.history().prune(later, 0, 10).events()).isEqualTo(1);
+        assertThat(store.pruning().prune(later, 0, 10).events()).isEqualTo(1);
         assertThat(appended(repeat())).containsExactly(written(3));
     }
 

@@ -10,13 +10,13 @@ import dev.fanout.internal.store.Declaration;
 import dev.fanout.internal.store.FailureFacts;
 import dev.fanout.internal.store.FailureFacts.FailedEvent;
 import dev.fanout.internal.store.FailureFacts.Failure;
-import dev.fanout.internal.store.History;
 import dev.fanout.internal.store.Lag.Failed;
 import dev.fanout.internal.store.Lag.Hosts;
 import dev.fanout.internal.store.Lag.Lane;
 import dev.fanout.internal.store.Lag.OfHistory;
 import dev.fanout.internal.store.Lag.Place;
 import dev.fanout.internal.store.Lease;
+import dev.fanout.internal.store.RebuildRecords;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -97,10 +97,10 @@ abstract class LagContract<T> extends RebuildFixture<T> {
         assertThat(store.lag().read().historyFrom()).isEmpty();
         Instant later = store.retention().now().plus(Duration.ofHours(1));
         removeUnread(take("retention"), assets(0), 0, later, 10);
-        assertThat(store.history().prune(later, 0, 10).events()).isEqualTo(2);
+        assertThat(store.pruning().prune(later, 0, 10).events()).isEqualTo(2);
         assertThat(store.lag().read().historyFrom())
                 .isPresent()
-                .isEqualTo(store.history().pruned().values().stream().findFirst());
+                .isEqualTo(store.pruning().pruned().values().stream().findFirst());
     }
 
     @Test
@@ -217,25 +217,25 @@ abstract class LagContract<T> extends RebuildFixture<T> {
     @Test
     void the_remaining_backfill_is_shared_by_the_unfinished_partitions() throws Exception {
         publishThree();
-        history.begin(IN_PLACE);
+        rebuilds.begin(IN_PLACE);
         assertThat(ofHistory()).containsExactly(new OfHistory(1, 0, 0), new OfHistory(2, 0, 0));
         assertThat(place("table", 0).ofHistory()).isEqualTo(WHOLE);
 
-        backfill(takeFree("child/search/1"), 1, new History.Place(1, 9, ALL, 0, 0, true));
+        backfill(takeFree("child/search/1"), 1, new RebuildRecords.Place(1, 9, ALL, 0, 0, true));
         assertThat(ofHistory()).containsExactly(new OfHistory(3, 0, 0), WHOLE);
 
         Lease lease = takeFree("child/search/0");
-        backfill(lease, 0, new History.Place(1, 1, 1, 1, 1, false));
+        backfill(lease, 0, new RebuildRecords.Place(1, 1, 1, 1, 1, false));
         assertThat(ofHistory()).containsExactly(new OfHistory(2, 1, 0), WHOLE);
-        backfill(lease, 0, new History.Place(2, 1, 5, 5, 5, false));
+        backfill(lease, 0, new RebuildRecords.Place(2, 1, 5, 5, 5, false));
         assertThat(ofHistory()).containsExactly(new OfHistory(1, 5, 0), WHOLE);
 
-        history.cancel("search");
+        rebuilds.cancel("search");
         assertThat(ofHistory()).containsExactly(WHOLE, WHOLE);
     }
 
-    private void backfill(Lease lease, int partition, History.Place to) {
-        history.move(lease, running(), partition, storedCursor(running(), partition), to);
+    private void backfill(Lease lease, int partition, RebuildRecords.Place to) {
+        rebuilds.move(lease, running(), partition, storedCursor(running(), partition), to);
     }
 
     private List<OfHistory> ofHistory() {

@@ -4,7 +4,7 @@ package dev.fanout.testkit.contract;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.fanout.internal.store.Frontier;
-import dev.fanout.internal.store.LogProbes;
+import dev.fanout.internal.store.Log;
 import dev.fanout.internal.store.LogRecord;
 import java.time.Instant;
 import java.util.List;
@@ -12,14 +12,14 @@ import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests {@code LogProbes}. */
+/** Tests {@code Log}. */
 abstract class LogProbeContract<T> extends AttachmentFixture<T> {
 
-    private LogProbes probes;
+    private Log probes;
 
     @BeforeEach
     void setUp() {
-        probes = store.logProbes();
+        probes = store.log();
     }
 
     @Test

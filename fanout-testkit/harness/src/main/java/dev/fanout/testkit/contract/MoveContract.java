@@ -110,7 +110,7 @@ abstract class MoveContract<T> extends RebuildFixture<T> {
                         Optional.empty()));
         Lease next = takeOver(former);
 
-        assertThatThrownBy(() -> history.begin(BESIDE)).hasMessageContaining("cannot replay the history yet");
+        assertThatThrownBy(() -> rebuilds.begin(BESIDE)).hasMessageContaining("cannot replay the history yet");
         assertThatThrownBy(() -> store.inclusions().rewindMoved(former, moved, 0))
                 .isInstanceOf(FencedException.class);
         assertThat(cursor("search").position()).isEqualTo(4);
@@ -126,7 +126,7 @@ abstract class MoveContract<T> extends RebuildFixture<T> {
     @Test
     void a_generation_that_is_being_rebuilt_moves_too_and_the_further_source_waits() throws Exception {
         publishThree();
-        history.begin(BESIDE);
+        rebuilds.begin(BESIDE);
         store.cursors().advance(checkpoint(take("child/search/0"), child("search"), 3, Counts.NONE));
 
         Attachment moved = move(OWN, MOVED);

@@ -10,13 +10,13 @@ import dev.fanout.internal.store.Cursors.Counts;
 import dev.fanout.internal.store.Cursors.Cursor;
 import dev.fanout.internal.store.Cursors.Parking;
 import dev.fanout.internal.store.History.Numbered;
-import dev.fanout.internal.store.History.Place;
 import dev.fanout.internal.store.Layout;
 import dev.fanout.internal.store.Layout.Rebuilding;
 import dev.fanout.internal.store.Lease;
 import dev.fanout.internal.store.OrderedHistory;
 import dev.fanout.internal.store.OrderedHistory.Events;
 import dev.fanout.internal.store.OrderedHistory.Keys;
+import dev.fanout.internal.store.RebuildRecords.Place;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -82,23 +82,23 @@ abstract class OrderedHistoryContract<T> extends RebuildFixture<T> {
 
     @Test
     void a_checkpoint_by_entity_makes_a_rebuild_unordered() {
-        history.begin(IN_PLACE);
+        rebuilds.begin(IN_PLACE);
         Rebuilding rebuild = running();
         Lease lease = takeFree("child/search/0");
         ordered.expectOrder(rebuild);
-        history.move(lease, rebuild, 0, storedCursor(rebuild, 0), new Place(1, -7, ALL, 7, 7, false));
+        rebuilds.move(lease, rebuild, 0, storedCursor(rebuild, 0), new Place(1, -7, ALL, 7, 7, false));
         applyAnEvent();
         ordered.expectOrder(rebuild);
         assertThat(ordered.isUnordered(rebuild)).isFalse();
         assertThat(latest().examined()).isEqualTo(7);
 
-        history.move(lease, rebuild, 0, storedCursor(rebuild, 0), new Place(2, 3, ALL, 9, 9, true));
+        rebuilds.move(lease, rebuild, 0, storedCursor(rebuild, 0), new Place(2, 3, ALL, 9, 9, true));
         assertThat(ordered.isUnordered(rebuild)).isTrue();
     }
 
     @Test
     void an_event_applied_before_the_order_was_expected_makes_a_rebuild_unordered() {
-        history.begin(IN_PLACE);
+        rebuilds.begin(IN_PLACE);
         applyAnEvent();
         assertThat(ordered.isUnordered(running())).isFalse();
 

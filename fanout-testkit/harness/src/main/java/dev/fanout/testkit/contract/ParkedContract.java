@@ -183,7 +183,7 @@ abstract class ParkedContract<T> extends StoreFixture<T> {
         Instant later = store.retention().now().plus(Duration.ofHours(1));
         removeUnread(take("retention"), assets(0), 0, later, 100);
 
-        store.history().prune(later, 0, 100);
+        store.pruning().prune(later, 0, 100);
         assertThat(events(a, 10, 1_000))
                 .extracting(one -> one.event().version())
                 .containsExactly(2L, 3L);

@@ -128,12 +128,12 @@ abstract class QueueContract<T> extends StoreFixture<T> {
         store.cursors().advance(checkpoint(4, items(stored("a").no(), 1)));
         Instant later = store.retention().now().plus(Duration.ofHours(1));
         removeUnread(take("retention"), assets(0), 0, later, 10);
-        assertThat(store.history().prune(later, 0, 10).events()).as("before it").isEqualTo(1);
+        assertThat(store.pruning().prune(later, 0, 10).events()).as("before it").isEqualTo(1);
 
         Claims claims = store.claims();
         claims.acknowledge(claims.claim(List.of(stored("a").no()), 1, Duration.ofMinutes(1), 2));
-        assertThat(store.history().prune(later, 0, 10).events()).isEqualTo(2);
-        assertThat(store.history().prunable(Set.of(assets(0).stream()), later)).isEmpty();
+        assertThat(store.pruning().prune(later, 0, 10).events()).isEqualTo(2);
+        assertThat(store.pruning().prunable(Set.of(assets(0).stream()), later)).isEmpty();
     }
 
     @Test

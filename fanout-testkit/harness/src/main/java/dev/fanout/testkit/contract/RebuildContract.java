@@ -15,13 +15,13 @@ import dev.fanout.internal.store.FailureFacts;
 import dev.fanout.internal.store.FencedException;
 import dev.fanout.internal.store.History.Ahead;
 import dev.fanout.internal.store.History.Numbered;
-import dev.fanout.internal.store.History.Order;
-import dev.fanout.internal.store.History.Place;
 import dev.fanout.internal.store.Lag;
 import dev.fanout.internal.store.Lag.Failed;
 import dev.fanout.internal.store.Layout.Attachment;
 import dev.fanout.internal.store.Layout.Rebuilding;
 import dev.fanout.internal.store.Lease;
+import dev.fanout.internal.store.RebuildRecords.Order;
+import dev.fanout.internal.store.RebuildRecords.Place;
 import dev.fanout.internal.store.StaleStateException;
 import java.time.Duration;
 import java.util.List;
@@ -42,7 +42,7 @@ abstract class RebuildContract<T> extends RebuildFixture<T> {
                 .failed(List.of(new FailureFacts.Failure(
                         new Failed(before.no(), 0, "why it is rebuilt"), FailureFacts.Kind.OTHER, null)));
 
-        assertThat(history.begin(IN_PLACE)).isTrue();
+        assertThat(rebuilds.begin(IN_PLACE)).isTrue();
 
         Attachment backfilled = stored("search").attachment();
         assertThat(backfilled.no()).isNotEqualTo(before.no());
@@ -57,7 +57,7 @@ abstract class RebuildContract<T> extends RebuildFixture<T> {
         assertThat(rebuild.state()).isEqualTo(State.EMPTYING);
         assertThat(rebuild.lastEntity()).isEqualTo(entityNo());
         assertThat(latest().total()).isEqualTo(3);
-        assertThat(history.isOwned("search")).isFalse();
+        assertThat(rebuilds.isOwned("search")).isFalse();
     }
 
     @Test
@@ -85,27 +85,27 @@ abstract class RebuildContract<T> extends RebuildFixture<T> {
 
     @Test
     void one_rebuild_of_a_child_is_under_way_at_a_time() {
-        assertThat(history.begin(IN_PLACE)).isTrue();
+        assertThat(rebuilds.begin(IN_PLACE)).isTrue();
         Attachment backfilled = stored("search").attachment();
-        assertThat(history.begin(IN_PLACE)).isFalse();
+        assertThat(rebuilds.begin(IN_PLACE)).isFalse();
         assertThat(stored("search").attachment()).isEqualTo(backfilled);
-        assertThatThrownBy(() -> history.begin(BESIDE))
+        assertThatThrownBy(() -> rebuilds.begin(BESIDE))
                 .isInstanceOf(StartRefusedException.class)
                 .hasMessageContainingAll("search", "IN_PLACE", "BESIDE");
-        assertThat(history.begin(new Order("table", Form.IN_PLACE, true, false, "00000000000000f3")))
+        assertThat(rebuilds.begin(new Order("table", Form.IN_PLACE, true, false, "00000000000000f3")))
                 .isTrue();
-        assertThat(history.latest("search")).isPresent();
-        assertThat(history.latest("unknown")).isEmpty();
+        assertThat(rebuilds.latest("search")).isPresent();
+        assertThat(rebuilds.latest("unknown")).isEmpty();
     }
 
     @Test
     void a_paused_or_detached_child_is_refused() {
         attachments.pause("search", true);
-        assertThatThrownBy(() -> history.begin(IN_PLACE))
+        assertThatThrownBy(() -> rebuilds.begin(IN_PLACE))
                 .isInstanceOf(StartRefusedException.class)
                 .hasMessageContainingAll("search", "resume");
         attachments.detach("search");
-        assertThatThrownBy(() -> history.begin(IN_PLACE))
+        assertThatThrownBy(() -> rebuilds.begin(IN_PLACE))
                 .isInstanceOf(StartRefusedException.class)
                 .hasMessageContainingAll("search", "attach");
     }
@@ -113,15 +113,15 @@ abstract class RebuildContract<T> extends RebuildFixture<T> {
     @Test
     void detaching_a_child_cancels_its_rebuild() {
         for (Order order : List.of(IN_PLACE, BESIDE)) {
-            history.begin(order);
+            rebuilds.begin(order);
             attachments.detach("search");
             assertThat(latest().state()).isIn(State.CANCELLED, State.DROPPING);
             attachments.attach(child("search", "assets", true));
             if (order.equals(IN_PLACE)) {
-                assertThat(history.begin(IN_PLACE))
+                assertThat(rebuilds.begin(IN_PLACE))
                         .as("another rebuild may begin")
                         .isTrue();
-                history.cancel("search");
+                rebuilds.cancel("search");
             }
         }
         assertThat(attachments.all())
@@ -134,19 +134,19 @@ abstract class RebuildContract<T> extends RebuildFixture<T> {
         attachments.attach(publishing("to-audit", "assets", "audit"));
         attachments.attach(child("below", "audit", true));
         Order below = new Order("below", Form.IN_PLACE, true, false, "00000000000000f6");
-        assertThat(history.begin(below)).isTrue();
-        assertThat(history.begin(IN_PLACE)).isTrue();
+        assertThat(rebuilds.begin(below)).isTrue();
+        assertThat(rebuilds.begin(IN_PLACE)).isTrue();
 
         attachments.detach("to-audit");
-        assertThat(history.latest("below").orElseThrow().state()).isEqualTo(State.CANCELLED);
+        assertThat(rebuilds.latest("below").orElseThrow().state()).isEqualTo(State.CANCELLED);
         assertThat(stored("below").needsRebuild()).isTrue();
         assertThat(latest().state()).as("not downstream of the detached child").isEqualTo(State.EMPTYING);
-        assertThatThrownBy(() -> history.begin(below))
+        assertThatThrownBy(() -> rebuilds.begin(below))
                 .isInstanceOf(StartRefusedException.class)
                 .hasMessageContainingAll("below", "to-audit", "attach");
 
         attachments.attach(publishing("instead", "assets", "audit"));
-        assertThat(history.begin(below))
+        assertThat(rebuilds.begin(below))
                 .as("another child publishes to the stream")
                 .isTrue();
     }
@@ -157,78 +157,78 @@ abstract class RebuildContract<T> extends RebuildFixture<T> {
 
     @Test
     void an_in_place_rebuild_is_done_when_every_partition_is_complete() {
-        history.begin(IN_PLACE);
+        rebuilds.begin(IN_PLACE);
         Lease lead = take("rebuild/search");
         Rebuilding rebuild = running();
-        assertThat(history.proceed(lead, rebuild, State.FILLING)).isFalse();
-        assertThat(history.proceed(lead, rebuild, State.EMPTYING)).isTrue();
+        assertThat(rebuilds.proceed(lead, rebuild, State.FILLING)).isFalse();
+        assertThat(rebuilds.proceed(lead, rebuild, State.EMPTYING)).isTrue();
         assertThat(running().state()).isEqualTo(State.FILLING);
 
         complete(rebuild, takeFree("child/search/0"), 0);
-        assertThat(history.proceed(lead, rebuild, State.FILLING)).isFalse();
+        assertThat(rebuilds.proceed(lead, rebuild, State.FILLING)).isFalse();
         complete(rebuild, takeFree("child/search/1"), 1);
-        assertThat(history.isOwned("search")).isTrue();
-        assertThat(history.proceed(lead, rebuild, State.FILLING)).isTrue();
+        assertThat(rebuilds.isOwned("search")).isTrue();
+        assertThat(rebuilds.proceed(lead, rebuild, State.FILLING)).isTrue();
 
         assertThat(store.leases().survey().layout().rebuilds()).isEmpty();
         assertThat(stored("search").needsRebuild()).isFalse();
         assertThat(latest().state()).isEqualTo(State.DONE);
         assertThat(latest().examined()).isEqualTo(20);
         assertThat(latest().applied()).isEqualTo(14);
-        assertThat(history.begin(new Order("search", Form.IN_PLACE, false, false, "00000000000000f4")))
+        assertThat(rebuilds.begin(new Order("search", Form.IN_PLACE, false, false, "00000000000000f4")))
                 .isTrue();
         assertThat(running().state()).as("no reset is needed").isEqualTo(State.FILLING);
-        assertThat(history.rebuild(rebuild)).as("replaced").isEmpty();
+        assertThat(rebuilds.rebuild(rebuild)).as("replaced").isEmpty();
     }
 
     @Test
     void partition_progress_is_stored_and_a_stale_owner_cannot_change_it() {
-        history.begin(IN_PLACE);
+        rebuilds.begin(IN_PLACE);
         Rebuilding rebuild = running();
         Lease lease = takeFree("child/search/0");
-        assertThat(history.place(rebuild, 0)).isEqualTo(Place.START);
+        assertThat(rebuilds.place(rebuild, 0)).isEqualTo(Place.START);
         Place first = new Place(1, 7, 3, 10, 9, false);
         Place second = new Place(2, 8, ALL, 11, 9, false);
         Cursor left = storedCursor(rebuild, 0);
-        history.move(lease, rebuild, 0, left, first);
-        history.move(lease, rebuild, 0, left, first);
-        history.move(lease, rebuild, 0, left, second);
-        assertThat(history.place(rebuild, 0)).isEqualTo(second);
-        assertThat(history.place(rebuild, 1)).isEqualTo(Place.START);
+        rebuilds.move(lease, rebuild, 0, left, first);
+        rebuilds.move(lease, rebuild, 0, left, first);
+        rebuilds.move(lease, rebuild, 0, left, second);
+        assertThat(rebuilds.place(rebuild, 0)).isEqualTo(second);
+        assertThat(rebuilds.place(rebuild, 1)).isEqualTo(Place.START);
         takeOver(lease);
-        assertThatThrownBy(() -> history.move(lease, rebuild, 0, left, new Place(3, 9, ALL, 12, 9, true)))
+        assertThatThrownBy(() -> rebuilds.move(lease, rebuild, 0, left, new Place(3, 9, ALL, 12, 9, true)))
                 .isInstanceOf(FencedException.class);
-        assertThat(history.place(rebuild, 0)).isEqualTo(second);
+        assertThat(rebuilds.place(rebuild, 0)).isEqualTo(second);
     }
 
     @Test
     void progress_that_depends_on_lost_checkpoints_is_not_stored() {
-        history.begin(IN_PLACE);
+        rebuilds.begin(IN_PLACE);
         Rebuilding rebuild = running();
         Lease lease = takeFree("child/search/0");
         Cursor left = storedCursor(rebuild, 0);
         Cursor lost = left.next(left.position(), Counts.NONE);
-        assertThatThrownBy(() -> history.move(lease, rebuild, 0, lost, new Place(1, 7, 3, 10, 9, true)))
+        assertThatThrownBy(() -> rebuilds.move(lease, rebuild, 0, lost, new Place(1, 7, 3, 10, 9, true)))
                 .isInstanceOf(StaleStateException.class);
-        assertThat(history.place(rebuild, 0)).isEqualTo(Place.START);
+        assertThat(rebuilds.place(rebuild, 0)).isEqualTo(Place.START);
     }
 
     @Test
     void a_stale_owner_cannot_advance_the_rebuild() {
-        history.begin(IN_PLACE);
+        rebuilds.begin(IN_PLACE);
         Lease lead = take("rebuild/search");
         takeOver(lead);
-        assertThatThrownBy(() -> history.proceed(lead, running(), State.EMPTYING))
+        assertThatThrownBy(() -> rebuilds.proceed(lead, running(), State.EMPTYING))
                 .isInstanceOf(FencedException.class);
         assertThat(running().state()).isEqualTo(State.EMPTYING);
     }
 
     @Test
     void a_stale_owner_is_fenced_even_if_nothing_would_have_changed() {
-        history.begin(BESIDE);
+        rebuilds.begin(BESIDE);
         Lease beside = take("rebuild/search");
         takeOver(beside);
-        assertThatThrownBy(() -> history.proceed(beside, running(), State.FILLING))
+        assertThatThrownBy(() -> rebuilds.proceed(beside, running(), State.FILLING))
                 .isInstanceOf(FencedException.class);
     }
 
@@ -237,30 +237,30 @@ abstract class RebuildContract<T> extends RebuildFixture<T> {
         Lease lead = compare();
         Rebuilding comparing = running();
         Lease owned = takeOver(lead);
-        assertThatThrownBy(() -> history.proceed(lead, comparing, State.COMPARING))
+        assertThatThrownBy(() -> rebuilds.proceed(lead, comparing, State.COMPARING))
                 .isInstanceOf(FencedException.class);
         assertThat(running()).isEqualTo(comparing);
 
-        history.cancel("search");
-        assertThat(history.proceed(owned, comparing, State.COMPARING)).isFalse();
-        assertThat(history.proceed(owned, comparing, State.DROPPING)).isTrue();
+        rebuilds.cancel("search");
+        assertThat(rebuilds.proceed(owned, comparing, State.COMPARING)).isFalse();
+        assertThat(rebuilds.proceed(owned, comparing, State.DROPPING)).isTrue();
         assertThat(latest().state()).isEqualTo(State.CANCELLED);
     }
 
     /** Begins a drill and backfills its generation. */
     private Lease compare() {
-        history.begin(new Order("search", Form.DRILL, false, false, "00000000000000f5"));
+        rebuilds.begin(new Order("search", Form.DRILL, false, false, "00000000000000f5"));
         Lease lead = take("rebuild/search");
         complete(running(), take("child/search@1/0"), 0);
         complete(running(), take("child/search@1/1"), 1);
-        assertThat(history.proceed(lead, running(), State.FILLING)).isTrue();
+        assertThat(rebuilds.proceed(lead, running(), State.FILLING)).isTrue();
         assertThat(running().state()).isEqualTo(State.COMPARING);
         return lead;
     }
 
     @Test
     void a_new_generation_replaces_the_old_one_when_it_has_caught_up() throws Exception {
-        history.begin(BESIDE);
+        rebuilds.begin(BESIDE);
         Attachment old = stored("search").attachment();
         Attachment generation = stored("search@1").attachment();
         assertThat(generation.generation()).isEqualTo(1);
@@ -273,10 +273,10 @@ abstract class RebuildContract<T> extends RebuildFixture<T> {
         Lease backfilling = take("child/search@1/0");
         complete(rebuild, backfilling, 0);
         complete(rebuild, take("child/search@1/1"), 1);
-        assertThat(history.proceed(lead, rebuild, State.FILLING)).as("behind").isFalse();
+        assertThat(rebuilds.proceed(lead, rebuild, State.FILLING)).as("behind").isFalse();
 
         store.cursors().advance(checkpoint(backfilling, generation, 3, Counts.NONE));
-        assertThat(history.proceed(lead, rebuild, State.FILLING)).isTrue();
+        assertThat(rebuilds.proceed(lead, rebuild, State.FILLING)).isTrue();
 
         Attachment now = stored("search").attachment();
         assertThat(now.no()).isEqualTo(generation.no());
@@ -290,7 +290,7 @@ abstract class RebuildContract<T> extends RebuildFixture<T> {
                 .isInstanceOf(FencedException.class);
         assertThat(running().state()).isEqualTo(State.DROPPING);
         assertThat(running().generation()).as("to be dropped").isZero();
-        assertThat(history.proceed(lead, rebuild, State.DROPPING)).isTrue();
+        assertThat(rebuilds.proceed(lead, rebuild, State.DROPPING)).isTrue();
         assertThat(latest().state()).isEqualTo(State.DONE);
 
         attachments.detach("search");
@@ -303,42 +303,42 @@ abstract class RebuildContract<T> extends RebuildFixture<T> {
     @Test
     void a_cancelled_generation_leaves_the_child_alone_and_its_number_is_not_reused() {
         Attachment before = stored("search").attachment();
-        history.begin(BESIDE);
-        assertThat(history.cancel("search")).isTrue();
-        assertThat(history.cancel("search")).isFalse();
+        rebuilds.begin(BESIDE);
+        assertThat(rebuilds.cancel("search")).isTrue();
+        assertThat(rebuilds.cancel("search")).isFalse();
         assertThat(stored("search").attachment()).isEqualTo(before);
         assertThat(store.leases().survey().layout().attachment("search@1")).isEmpty();
         assertThat(running().state()).isEqualTo(State.DROPPING);
         assertThat(running().generation()).isEqualTo(1);
-        assertThatThrownBy(() -> history.begin(BESIDE))
+        assertThatThrownBy(() -> rebuilds.begin(BESIDE))
                 .as("a cancelled rebuild does not satisfy a new request")
                 .isInstanceOf(StartRefusedException.class)
                 .hasMessageContainingAll("search", "called off");
-        assertThat(history.proceed(take("rebuild/search"), running(), State.DROPPING))
+        assertThat(rebuilds.proceed(take("rebuild/search"), running(), State.DROPPING))
                 .isTrue();
         assertThat(latest().state()).isEqualTo(State.CANCELLED);
 
-        history.begin(BESIDE);
+        rebuilds.begin(BESIDE);
         assertThat(stored("search@2").attachment().generation()).isEqualTo(2);
     }
 
     /** A node that was paused for a long time may still be about to drop the generation that previously used it. */
     @Test
     void a_generation_number_is_not_reused_after_an_in_place_rebuild() {
-        history.begin(BESIDE);
-        history.cancel("search");
-        history.proceed(take("rebuild/search"), running(), State.DROPPING);
-        history.begin(IN_PLACE);
-        history.cancel("search");
-        history.begin(BESIDE);
+        rebuilds.begin(BESIDE);
+        rebuilds.cancel("search");
+        rebuilds.proceed(take("rebuild/search"), running(), State.DROPPING);
+        rebuilds.begin(IN_PLACE);
+        rebuilds.cancel("search");
+        rebuilds.begin(BESIDE);
         assertThat(stored("search@2").attachment().generation()).isEqualTo(2);
     }
 
     @Test
     void a_cancelled_in_place_rebuild_ends_and_the_child_stays_marked() {
-        history.begin(IN_PLACE);
-        history.blame(take("rebuild/search"), running(), "no disk");
-        assertThat(history.cancel("search")).isTrue();
+        rebuilds.begin(IN_PLACE);
+        rebuilds.blame(take("rebuild/search"), running(), "no disk");
+        assertThat(rebuilds.cancel("search")).isTrue();
         assertThat(latest().state()).isEqualTo(State.CANCELLED);
         assertThat(latest().cause()).as("the last failure is kept").contains("no disk");
         assertThat(store.leases().survey().layout().rebuilds()).isEmpty();
@@ -349,12 +349,12 @@ abstract class RebuildContract<T> extends RebuildFixture<T> {
     void a_drill_ends_with_its_generation_and_marks_the_child_if_it_found_differences() {
         Attachment child = stored("search").attachment();
         Lease lead = compare();
-        history.blame(lead, running(), "one \0 of two");
-        assertThat(history.proceed(lead, running(), State.COMPARING)).isTrue();
+        rebuilds.blame(lead, running(), "one \0 of two");
+        assertThat(rebuilds.proceed(lead, running(), State.COMPARING)).isTrue();
 
         assertThat(store.leases().survey().layout().attachment("search@1")).isEmpty();
         assertThat(running().generation()).as("to be dropped").isEqualTo(1);
-        assertThat(history.proceed(lead, running(), State.DROPPING)).isTrue();
+        assertThat(rebuilds.proceed(lead, running(), State.DROPPING)).isTrue();
         assertThat(latest().state()).isEqualTo(State.DONE);
         assertThat(latest().cause()).contains("one \ufffd of two");
         assertThat(latest().ended()).isPresent();
@@ -369,8 +369,8 @@ abstract class RebuildContract<T> extends RebuildFixture<T> {
     void a_clean_drill_is_reported_until_another_rebuild_or_attachment_begins() {
         Lease lead = compare();
         assertThat(drills("search")).as("under way").containsOnly(Optional.empty());
-        history.proceed(lead, running(), State.COMPARING);
-        history.proceed(lead, running(), State.DROPPING);
+        rebuilds.proceed(lead, running(), State.COMPARING);
+        rebuilds.proceed(lead, running(), State.DROPPING);
         assertThat(drills("search"))
                 .containsOnly(Optional.of(new Status.Drill(latest().ended().orElseThrow(), Optional.empty())));
 
@@ -388,23 +388,23 @@ abstract class RebuildContract<T> extends RebuildFixture<T> {
 
     @Test
     void an_obstacle_is_reported_until_it_is_resolved() {
-        history.begin(IN_PLACE);
+        rebuilds.begin(IN_PLACE);
         Lease lead = take("rebuild/search");
-        history.blame(lead, running(), "no disk");
+        rebuilds.blame(lead, running(), "no disk");
         assertThat(latest().cause()).contains("no disk");
-        history.proceed(lead, running(), State.EMPTYING);
+        rebuilds.proceed(lead, running(), State.EMPTYING);
         assertThat(latest().cause()).isEmpty();
     }
 
     @Test
     void a_store_that_may_hold_lost_events_stays_marked_after_a_restore_during_the_rebuild() {
-        history.begin(IN_PLACE);
+        rebuilds.begin(IN_PLACE);
         store.attachments().restored("manual", true);
         Lease lead = take("rebuild/search");
-        history.proceed(lead, running(), State.EMPTYING);
+        rebuilds.proceed(lead, running(), State.EMPTYING);
         complete(running(), takeFree("child/search/0"), 0);
         complete(running(), takeFree("child/search/1"), 1);
-        assertThat(history.proceed(lead, running(), State.FILLING)).isTrue();
+        assertThat(rebuilds.proceed(lead, running(), State.FILLING)).isTrue();
         assertThat(latest().state()).isEqualTo(State.DONE);
         assertThat(stored("search").needsRebuild()).isTrue();
     }

@@ -5,10 +5,11 @@ import dev.fanout.Rebuild;
 import dev.fanout.Rebuild.Form;
 import dev.fanout.internal.store.Cursors.Cursor;
 import dev.fanout.internal.store.History;
-import dev.fanout.internal.store.History.Order;
-import dev.fanout.internal.store.History.Place;
 import dev.fanout.internal.store.Layout.Rebuilding;
 import dev.fanout.internal.store.Lease;
+import dev.fanout.internal.store.RebuildRecords;
+import dev.fanout.internal.store.RebuildRecords.Order;
+import dev.fanout.internal.store.RebuildRecords.Place;
 import java.time.Duration;
 import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
@@ -21,14 +22,16 @@ abstract class RebuildFixture<T> extends AttachmentFixture<T> {
     static final Order BESIDE = new Order("search", Form.BESIDE, true, false, "00000000000000f2");
 
     History history;
+    RebuildRecords rebuilds;
 
     @BeforeEach
     void poll() {
         history = store.history();
+        rebuilds = store.rebuilds();
     }
 
     void complete(Rebuilding rebuild, Lease lease, int partition) {
-        history.move(lease, rebuild, partition, storedCursor(rebuild, partition), new Place(1, 9, ALL, 10, 7, true));
+        rebuilds.move(lease, rebuild, partition, storedCursor(rebuild, partition), new Place(1, 9, ALL, 10, 7, true));
     }
 
     /** Returns the stored cursor of the attachment being backfilled. */
@@ -48,7 +51,7 @@ abstract class RebuildFixture<T> extends AttachmentFixture<T> {
     }
 
     Rebuild latest() {
-        return history.latest("search").orElseThrow();
+        return rebuilds.latest("search").orElseThrow();
     }
 
     Lease takeFree(String resource) {

@@ -43,7 +43,7 @@ abstract class RebuildRequestContract<T> extends RebuildFixture<T> {
     void a_request_starts_no_second_rebuild_after_the_first_has_ended() {
         requests().submit(request, LONG);
         requests().begin(id, IN_PLACE);
-        history.cancel("search");
+        rebuilds.cancel("search");
 
         assertThat(requests().begin(id, IN_PLACE)).isFalse();
         requests().refuse(id, "too late");
@@ -54,7 +54,7 @@ abstract class RebuildRequestContract<T> extends RebuildFixture<T> {
 
     @Test
     void a_running_rebuild_of_the_same_form_answers_a_request() {
-        history.begin(IN_PLACE);
+        rebuilds.begin(IN_PLACE);
         int rebuild = running().no();
         requests().submit(request, LONG);
 
@@ -107,7 +107,7 @@ abstract class RebuildRequestContract<T> extends RebuildFixture<T> {
         Attachment before = stored("search").attachment();
         assertNonePending();
         assertThat(requests().begin(id, IN_PLACE)).isFalse();
-        assertThat(history.latest("search")).isEmpty();
+        assertThat(rebuilds.latest("search")).isEmpty();
         assertThat(stored("search").attachment()).isEqualTo(before);
     }
 

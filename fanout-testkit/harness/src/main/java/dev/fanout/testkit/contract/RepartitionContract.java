@@ -19,7 +19,6 @@ import dev.fanout.internal.store.Cursors.ParkedRecord;
 import dev.fanout.internal.store.Cursors.Parking;
 import dev.fanout.internal.store.Declaration;
 import dev.fanout.internal.store.FencedException;
-import dev.fanout.internal.store.History.Order;
 import dev.fanout.internal.store.Layout;
 import dev.fanout.internal.store.Layout.Attachment;
 import dev.fanout.internal.store.Layout.PartitionSet;
@@ -31,6 +30,7 @@ import dev.fanout.internal.store.Parked.Selection;
 import dev.fanout.internal.store.Queues.Behind;
 import dev.fanout.internal.store.Queues.Enqueued;
 import dev.fanout.internal.store.Queues.Registration;
+import dev.fanout.internal.store.RebuildRecords.Order;
 import dev.fanout.internal.store.Repartitioning;
 import java.time.Duration;
 import java.time.Instant;
@@ -199,12 +199,12 @@ abstract class RepartitionContract<T> extends QueueFixture<T> {
         store.attachments().detach("table");
         store.attachments().detach(QUEUE);
 
-        store.history().prune(later, 0, 100);
+        store.pruning().prune(later, 0, 100);
         assertThat(store.log().event(AppendBuilder.asset("c"), 3)).isPresent();
 
         advance(take("child/search/0"), child("search"), RECORDS, Parking.NONE);
         assertThat(repartitioning.pass(child("search"), 0)).isTrue();
-        store.history().prune(later, 0, 100);
+        store.pruning().prune(later, 0, 100);
 
         assertThat(store.log().event(AppendBuilder.asset("c"), 4)).isEmpty();
         assertThat(store.log().event(AppendBuilder.asset("c"), 5)).isPresent();
@@ -287,7 +287,7 @@ abstract class RepartitionContract<T> extends QueueFixture<T> {
 
         assertThat(repartitioning.pass(queue, 0)).isTrue();
 
-        Blocks blocks = store.queues().blocks();
+        Blocks blocks = store.blocks();
         assertThat(blocks.of(QUEUE, 0)).isEmpty();
         assertThat(blocks.of(QUEUE, partitionOf("a"))).containsExactly(block);
         assertThat(blocks.undecided(instance, first.entityNo(), 0, 9, 1_000))
@@ -316,7 +316,7 @@ abstract class RepartitionContract<T> extends QueueFixture<T> {
 
     @Test
     void a_repartition_is_refused_during_a_rebuild() {
-        store.history().begin(REBUILD);
+        store.rebuilds().begin(REBUILD);
 
         assertThatThrownBy(() -> repartitioning.repartition("assets", 8))
                 .isInstanceOf(IllegalStateException.class)
@@ -328,11 +328,11 @@ abstract class RepartitionContract<T> extends QueueFixture<T> {
     void a_rebuild_is_refused_until_the_child_has_passed() {
         advance(take("child/search/0"), child("search"), RECORDS, Parking.NONE);
         repartitioning.repartition("assets", 8);
-        assertThatThrownBy(() -> store.history().begin(REBUILD)).isInstanceOf(StartRefusedException.class);
+        assertThatThrownBy(() -> store.rebuilds().begin(REBUILD)).isInstanceOf(StartRefusedException.class);
 
         repartitioning.pass(child("search"), 0);
 
-        assertThat(store.history().begin(REBUILD)).isTrue();
+        assertThat(store.rebuilds().begin(REBUILD)).isTrue();
         assertThat(now().reading(now().attachment("search").orElseThrow()).index())
                 .isOne();
     }
@@ -343,7 +343,7 @@ abstract class RepartitionContract<T> extends QueueFixture<T> {
         attach("slow", false, Duration.ofHours(1));
 
         assertThatThrownBy(
-                        () -> store.history().begin(new Order("slow", Form.IN_PLACE, true, false, "00000000000000f2")))
+                        () -> store.rebuilds().begin(new Order("slow", Form.IN_PLACE, true, false, "00000000000000f2")))
                 .isInstanceOf(StartRefusedException.class)
                 .hasMessageContaining("'slow'");
     }

@@ -9,7 +9,6 @@ import dev.fanout.InstanceSpec;
 import dev.fanout.internal.store.AttemptLimit;
 import dev.fanout.internal.store.Blocks;
 import dev.fanout.internal.store.Blocks.Block;
-import dev.fanout.internal.store.BoundedUnparking;
 import dev.fanout.internal.store.Claims;
 import dev.fanout.internal.store.Claims.Claim;
 import dev.fanout.internal.store.Claims.ClaimKind;
@@ -603,8 +602,8 @@ abstract class RetryContract<T> extends QueueFixture<T> {
                 .isEmpty();
         assertThat(waiting(1, HOUR)).isEmpty();
 
-        store.boundedUnparking().unparkOnSchedule(QUEUE, ID, AppendBuilder.asset("a"));
-        assertThat(store.queues().blocks().of(QUEUE, 0)).singleElement().matches(Block::requeued);
+        store.blocks().unparkOnSchedule(QUEUE, ID, AppendBuilder.asset("a"));
+        assertThat(store.blocks().of(QUEUE, 0)).singleElement().matches(Block::requeued);
     }
 
     @Test
@@ -613,12 +612,12 @@ abstract class RetryContract<T> extends QueueFixture<T> {
         Blocks.Changes parkAgain = new Blocks.Changes(List.of(parkForInstance()), List.of(), List.of());
         Enqueued failure = new Enqueued(List.of(), List.of(), Set.of(), parkAgain, Map.of());
         assertThat(retries.takeDueInstanceEntities(QUEUE, ONCE, 9)).hasSize(1);
-        store.boundedUnparking().unparkOnSchedule(QUEUE, ID, AppendBuilder.asset("a"));
-        assertThat(store.queues().blocks().parked(QUEUE, TENANT, ID, 9)).isEmpty();
+        store.blocks().unparkOnSchedule(QUEUE, ID, AppendBuilder.asset("a"));
+        assertThat(store.blocks().parked(QUEUE, TENANT, ID, 9)).isEmpty();
         enqueue(failure);
         assertThat(retries.takeDueInstanceEntities(QUEUE, ONCE, 9)).isEmpty();
 
-        store.queues().blocks().unpark(QUEUE, TENANT, ID, Optional.empty(), Action.REQUEUE);
+        store.blocks().unpark(QUEUE, TENANT, ID, Optional.empty(), Action.REQUEUE);
         enqueue(failure);
         assertThat(retries.takeDueInstanceEntities(QUEUE, ONCE, 9)).hasSize(1);
     }
@@ -642,9 +641,9 @@ abstract class RetryContract<T> extends QueueFixture<T> {
 
     @Test
     void unparking_for_an_instance_is_bounded_by_a_time_and_a_number_of_events() {
-        BoundedUnparking unparking = store.boundedUnparking();
+        Blocks unparking = store.blocks();
         Block block = parkForInstance();
-        Blocks blocks = store.queues().blocks();
+        Blocks blocks = store.blocks();
         Instant triedAt = blocks.parked(QUEUE, TENANT, ID, 1).get(0).lastTriedAt();
 
         assertThat(unparking.unparkUntil(QUEUE, TENANT, ID, Optional.empty(), triedAt.minusMillis(1), 2))

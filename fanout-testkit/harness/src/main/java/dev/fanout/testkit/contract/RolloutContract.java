@@ -10,8 +10,8 @@ import dev.fanout.internal.store.Attachments.StoredDelay;
 import dev.fanout.internal.store.Declaration;
 import dev.fanout.internal.store.FilterHistories;
 import dev.fanout.internal.store.FilterHistories.FilterHistory;
-import dev.fanout.internal.store.History;
 import dev.fanout.internal.store.Lease;
+import dev.fanout.internal.store.RebuildRecords;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -108,7 +108,8 @@ abstract class RolloutContract<T> extends AttachmentFixture<T> {
         histories().updateFilterHistory("search", Set.of("a"), Set.of(), FIRST, FIRST);
 
         attachments.rename("search", "finder");
-        store.history().begin(new History.Order("finder", Rebuild.Form.IN_PLACE, true, false, "00000000000000f1"));
+        store.rebuilds()
+                .begin(new RebuildRecords.Order("finder", Rebuild.Form.IN_PLACE, true, false, "00000000000000f1"));
         assertThat(historyOf("finder"))
                 .isEqualTo(new FilterHistory(FIRST, List.of("", FIRST), Set.of("a"), Set.of(FIRST), Set.of()));
         assertThat(historyOf("search")).isNull();

@@ -26,7 +26,7 @@ import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests {@code Tenants} and event numbering in streams partitioned by tenant. */
+/** Tests {@code Log.readTenant} and event numbering in streams partitioned by tenant. */
 abstract class TenantContract<T> extends StoreFixture<T> {
 
     private static final StreamSpec ORDERS =
@@ -112,7 +112,7 @@ abstract class TenantContract<T> extends StoreFixture<T> {
         assertThat(after("acme", 1, 2)).containsExactly(2L, 3L);
         assertThat(after("acme", 5, 100)).isEmpty();
         assertThat(after("unknown", 0, 100)).isEmpty();
-        assertThat(store.tenants().read(orders().stream(), "bolt", 0, 100, Long.MAX_VALUE))
+        assertThat(store.log().readTenant(orders().stream(), "bolt", 0, 100, Long.MAX_VALUE))
                 .containsExactlyElementsOf(read(orders()).stream()
                         .map(LogRecord::event)
                         .filter(event -> event.entity().tenant().equals("bolt"))
@@ -124,9 +124,9 @@ abstract class TenantContract<T> extends StoreFixture<T> {
         append("acme", 4);
         placed(new PollBuilder(lane));
         int size = read(orders()).get(0).size();
-        assertThat(store.tenants().read(orders().stream(), "acme", 0, 100, 2L * size))
+        assertThat(store.log().readTenant(orders().stream(), "acme", 0, 100, 2L * size))
                 .hasSize(2);
-        assertThat(store.tenants().read(orders().stream(), "acme", 0, 100, 1)).hasSize(1);
+        assertThat(store.log().readTenant(orders().stream(), "acme", 0, 100, 1)).hasSize(1);
     }
 
     @Test
@@ -158,7 +158,7 @@ abstract class TenantContract<T> extends StoreFixture<T> {
         appended(AppendBuilder.to(entity("acme")).event());
 
         Instant later = store.retention().now().plus(Duration.ofHours(1));
-        assertThat(store.history().prune(later, 0, 10).events()).isZero();
+        assertThat(store.pruning().prune(later, 0, 10).events()).isZero();
         assertThat(after("acme", 0, 1)).containsExactly(1L);
     }
 
@@ -215,7 +215,7 @@ abstract class TenantContract<T> extends StoreFixture<T> {
     }
 
     private List<Long> after(String tenant, long number, int limit) {
-        return store.tenants().read(orders().stream(), tenant, number, limit, Long.MAX_VALUE).stream()
+        return store.log().readTenant(orders().stream(), tenant, number, limit, Long.MAX_VALUE).stream()
                 .map(Event::tenantSequence)
                 .toList();
     }

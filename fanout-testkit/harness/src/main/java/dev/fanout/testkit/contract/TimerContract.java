@@ -96,7 +96,7 @@ abstract class TimerContract<T> extends StoreFixture<T> {
         schedule("new", "a", 3);
         assertThat(fire(1)).containsExactly("kept DELETED");
 
-        assertThat(store.history()
+        assertThat(store.pruning()
                         .prune(store.retention().now().plus(HOUR), 0, 10)
                         .events())
                 .isEqualTo(2);

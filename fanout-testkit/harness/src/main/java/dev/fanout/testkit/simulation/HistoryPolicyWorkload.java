@@ -3,10 +3,10 @@ package dev.fanout.testkit.simulation;
 
 import dev.fanout.EntityRef;
 import dev.fanout.HistoryPolicy;
-import dev.fanout.internal.store.History;
-import dev.fanout.internal.store.History.Rule;
 import dev.fanout.internal.store.Lease;
 import dev.fanout.internal.store.Leases.Held;
+import dev.fanout.internal.store.Pruning;
+import dev.fanout.internal.store.Pruning.Rule;
 import dev.fanout.internal.store.Storage;
 import dev.fanout.testkit.simulation.PartitionLog.Entry;
 import java.time.Duration;
@@ -59,14 +59,14 @@ final class HistoryPolicyWorkload implements FeatureWorkload {
         }
         context.schedule(context.randomDuration(INTERVAL), () -> next(cluster));
         Node operator = cluster.appendOnlyNode();
-        requested.forEach((stream, policies) -> {
+        requested.forEach((stream, pruning) -> {
             if (context.isDatabaseUp() && context.model().logModel.streamNo(stream) > 0) {
                 expireReadRecords();
                 context.tryRequest(() -> prune(operator.store(), stream));
                 checkKept(stream);
-                if (policies.isEmpty() || context.random().nextInt(6) == 0) {
+                if (pruning.isEmpty() || context.random().nextInt(6) == 0) {
                     HistoryPolicy policy = randomPolicy();
-                    policies.add(policy);
+                    pruning.add(policy);
                     if (policy.equals(HistoryPolicy.latest())) {
                         context.model().order.mayBeCompacted(stream);
                     }
@@ -104,15 +104,15 @@ final class HistoryPolicyWorkload implements FeatureWorkload {
 
     private void prune(Storage<?> store, String stream) {
         int no = context.model().logModel.streamNo(stream);
-        History policies = store.history();
-        HistoryPolicy policy = policies.policies().getOrDefault(no, HistoryPolicy.all());
+        Pruning pruning = store.pruning();
+        HistoryPolicy policy = pruning.policies().getOrDefault(no, HistoryPolicy.all());
         Instant now = context.clock().instant();
         Rule rule = policy.window().isPresent()
                 ? new Rule(List.of(no), Set.of(), Set.of(no), policy.window().map(now::minus))
                 : new Rule(List.of(no), Set.of(no), Set.of(), Optional.empty());
         for (Held held : store.leases().survey().leases()) {
             if (held.resource().equals("retention") && held.node().isPresent() && !policy.equals(HistoryPolicy.all())) {
-                policies.prune(new Lease(held.resource(), held.node().getAsLong(), held.token()), rule, now, 0, 1_000);
+                pruning.prune(new Lease(held.resource(), held.node().getAsLong(), held.token()), rule, now, 0, 1_000);
             }
         }
     }
@@ -131,27 +131,27 @@ final class HistoryPolicyWorkload implements FeatureWorkload {
                 .flatMap(entity -> log.entriesOf(entity).stream())
                 .anyMatch(entry -> context.isPruned(entry.entity(), entry.version()));
         Storage<?> store = Objects.requireNonNull(cluster).appendOnlyNode().store();
-        boolean recorded = store.history().pruned().containsKey(no)
-                || store.history().compacted().containsKey(no);
+        boolean recorded = store.pruning().pruned().containsKey(no)
+                || store.pruning().compacted().containsKey(no);
         if (pruned && !recorded) {
             context.violated(Invariant.HISTORY, "stream " + stream + " was pruned without a record");
         }
     }
 
     private void checkKept(String stream) {
-        Set<HistoryPolicy> policies = requested.getOrDefault(stream, Set.of());
+        Set<HistoryPolicy> pruning = requested.getOrDefault(stream, Set.of());
         PartitionLog log =
                 context.model().logModel.anyLog(context.model().logModel.streamNo(stream));
         for (EntityRef entity : log.entities()) {
             NavigableSet<Long> stored = context.storedVersions(entity);
             for (Entry entry : log.entriesOf(entity)) {
                 if (!stored.contains(entry.version())) {
-                    boolean allowed = policies.contains(HistoryPolicy.window(WINDOW))
-                            || (policies.contains(HistoryPolicy.latest()) && stored.higher(entry.version()) != null);
+                    boolean allowed = pruning.contains(HistoryPolicy.window(WINDOW))
+                            || (pruning.contains(HistoryPolicy.latest()) && stored.higher(entry.version()) != null);
                     if (!allowed || isNeeded(entry)) {
                         context.violated(
                                 Invariant.HISTORY,
-                                entry + " was pruned " + (allowed ? "while it is needed" : "under " + policies));
+                                entry + " was pruned " + (allowed ? "while it is needed" : "under " + pruning));
                     }
                 }
             }

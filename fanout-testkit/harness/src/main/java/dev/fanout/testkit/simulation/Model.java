@@ -142,7 +142,7 @@ final class Model {
     }
 
     private static boolean isCancelled(Child child, Storage<?> store) {
-        return store.history()
+        return store.rebuilds()
                 .latest(child.name())
                 .filter(rebuild -> rebuild.state() == Rebuild.State.CANCELLED)
                 .isPresent();

@@ -149,9 +149,7 @@ final class QueueWorkload {
     }
 
     private void requeue(InstanceSpec instance) {
-        store.queues()
-                .blocks()
-                .unpark(Child.QUEUE.name(), instance.tenant(), instance.id(), Optional.empty(), Action.REQUEUE);
+        store.blocks().unpark(Child.QUEUE.name(), instance.tenant(), instance.id(), Optional.empty(), Action.REQUEUE);
     }
 
     /** Counts each instance's missing events. A negative count indicates duplicates. */

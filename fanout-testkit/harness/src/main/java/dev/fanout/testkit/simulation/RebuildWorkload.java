@@ -6,7 +6,7 @@ import dev.fanout.Rebuilds;
 import dev.fanout.Rebuilds.Option;
 import dev.fanout.internal.problem.IncompleteRebuilds;
 import dev.fanout.internal.store.Attachments;
-import dev.fanout.internal.store.History;
+import dev.fanout.internal.store.RebuildRecords;
 import dev.fanout.internal.store.Storage;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import dev.fanout.testkit.simulation.AttachmentModel.EntityModel;
@@ -85,7 +85,7 @@ final class RebuildWorkload {
             if (rebuild.cause()
                     .filter(cause -> cause.startsWith("not switching"))
                     .isPresent()) {
-                cluster.appendOnlyNode().store().history().forceSwitch(rebuild.child());
+                cluster.appendOnlyNode().store().rebuilds().forceSwitch(rebuild.child());
             }
         }
         return inProgress().isEmpty();
@@ -99,8 +99,8 @@ final class RebuildWorkload {
     }
 
     private Optional<Rebuild> latest(Child child) {
-        History history = cluster.appendOnlyNode().store().history();
-        return history.latest(child.name());
+        RebuildRecords rebuilds = cluster.appendOnlyNode().store().rebuilds();
+        return rebuilds.latest(child.name());
     }
 
     /**
@@ -156,7 +156,7 @@ final class RebuildWorkload {
         // A window can pass a stalled start, or precede the restart after a late reset. The status shows its cutoff.
         boolean unchecked = context.occurrences(Fault.STALLS) > 0;
         return ((unchecked || mayBeIncomplete.contains(attached.child))
-                        && store.history().pruned().containsKey(attached.partition(0).history.stream()))
+                        && store.pruning().pruned().containsKey(attached.partition(0).history.stream()))
                 || store.lag().read().problems().stream()
                         .anyMatch(problem -> problem.kind().equals(IncompleteRebuilds.KIND)
                                 && problem.subject().equals(subject));

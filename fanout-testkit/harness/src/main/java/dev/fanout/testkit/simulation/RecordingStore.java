@@ -5,13 +5,13 @@ import dev.fanout.EntityRef;
 import dev.fanout.FanoutException;
 import dev.fanout.internal.store.Attachments;
 import dev.fanout.internal.store.Cursors;
-import dev.fanout.internal.store.History;
 import dev.fanout.internal.store.Layout;
 import dev.fanout.internal.store.Lease;
 import dev.fanout.internal.store.Leases;
 import dev.fanout.internal.store.Lifecycle;
 import dev.fanout.internal.store.Outbox;
 import dev.fanout.internal.store.Parked;
+import dev.fanout.internal.store.RebuildRecords;
 import dev.fanout.internal.store.Repartitioning;
 import dev.fanout.internal.store.Retention;
 import dev.fanout.internal.store.Storage;
@@ -112,7 +112,7 @@ final class RecordingStore {
         recorded = Parts.intercept(recorded, Parked.class, "request", this::request);
         recorded = Parts.intercept(recorded, Retention.class, "remove", this::remove);
         recorded = Parts.intercept(recorded, Repartitioning.class, this::repartitioning);
-        recorded = Parts.intercept(recorded, History.class, this::history);
+        recorded = Parts.intercept(recorded, RebuildRecords.class, this::rebuilds);
         return Parts.intercept(recorded, Leases.class, this::leases);
     }
 
@@ -248,7 +248,7 @@ final class RecordingStore {
         return result;
     }
 
-    private Object history(Call call) {
+    private Object rebuilds(Call call) {
         Object result = call.proceed();
         switch (call.name()) {
             case "begin", "cancel", "forceSwitch", "checkStoreId", "emptied", "proceed" -> changed();

@@ -4,7 +4,6 @@ package dev.fanout.testkit.simulation;
 import dev.fanout.EntityRef;
 import dev.fanout.ParkedEntity;
 import dev.fanout.internal.store.Blocks;
-import dev.fanout.internal.store.BoundedUnparking;
 import dev.fanout.internal.store.Claims;
 import dev.fanout.internal.store.Claims.Claim;
 import dev.fanout.internal.store.ItemRetries;
@@ -99,11 +98,7 @@ final class RetryModel {
     List<Failure> parkedForInstances(Storage<?> store) {
         return context.queueChecker().instances().values().stream()
                 .flatMap(instance ->
-                        store
-                                .queues()
-                                .blocks()
-                                .parked(Child.QUEUE.name(), instance.tenant(), instance.id(), ALL)
-                                .stream()
+                        store.blocks().parked(Child.QUEUE.name(), instance.tenant(), instance.id(), ALL).stream()
                                 .map(entity -> new Failure(
                                         List.of(instance.id(), entity.entity()),
                                         entity.cause(),
@@ -115,8 +110,7 @@ final class RetryModel {
     /** Wraps a store, so that the model sees its manual requeues and checks its scheduled retries. */
     <T> Storage<T> observe(Storage<T> store) {
         Storage<T> observed = Parts.intercept(store, Parked.class, call -> checkRetries(call, store));
-        for (Class<?> part :
-                List.of(Parked.class, Claims.class, Queues.class, BoundedUnparking.class, ItemRetries.class)) {
+        for (Class<?> part : List.of(Parked.class, Claims.class, Queues.class, Blocks.class, ItemRetries.class)) {
             observed = Parts.intercept(observed, part, call -> observeRequeues(call, store));
         }
         return observed;

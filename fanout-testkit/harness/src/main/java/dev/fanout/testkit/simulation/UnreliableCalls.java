@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.testkit.simulation;
 
-import dev.fanout.internal.store.Blocks;
 import dev.fanout.internal.store.Claims;
 import dev.fanout.internal.store.Cursors;
 import dev.fanout.internal.store.History;
+import dev.fanout.internal.store.Pruning;
+import dev.fanout.internal.store.RebuildRecords;
 import dev.fanout.testkit.internal.Parts;
 import dev.fanout.testkit.internal.Parts.Call;
 import dev.fanout.testkit.memory.MemoryTransaction;
@@ -34,7 +35,6 @@ record UnreliableCalls(Object target, Connection connection) implements Parts.In
             "crashes",
             "cursor",
             "depths",
-            "discards",
             "earlier",
             "event",
             "events",
@@ -54,6 +54,7 @@ record UnreliableCalls(Object target, Connection connection) implements Parts.In
             "paused",
             "poll",
             "read",
+            "readTenant",
             "requests",
             "search",
             "survey",
@@ -65,20 +66,11 @@ record UnreliableCalls(Object target, Connection connection) implements Parts.In
             Claims.class,
             Set.of("dead", "instanceQueue", "nonEmptyInstanceQueues", "statistics", "tenants"),
             History.class,
-            Set.of(
-                    "ahead",
-                    "beginning",
-                    "entities",
-                    "isOwned",
-                    "latest",
-                    "parkedBefore",
-                    "place",
-                    "prunable",
-                    "pruned",
-                    "readEntity",
-                    "rebuild",
-                    "routed",
-                    "unpublished"));
+            Set.of("ahead", "entities", "readEntity", "routed", "unpublished"),
+            Pruning.class,
+            Set.of("prunable", "pruned"),
+            RebuildRecords.class,
+            Set.of("beginning", "isOwned", "latest", "parkedBefore", "place", "rebuild"));
 
     static <I> I route(Class<I> type, Object target, Connection connection) {
         return Parts.proxy(type, target, new UnreliableCalls(target, connection));
@@ -88,9 +80,6 @@ record UnreliableCalls(Object target, Connection connection) implements Parts.In
     @SuppressWarnings("unchecked") // every simulated transaction is a MemoryTransaction
     public @Nullable Object intercept(Call call) throws Exception {
         Supplier<Optional<Object>> proceed = () -> proceed(call);
-        if (call.method().getReturnType() == Blocks.class) {
-            return route(Blocks.class, proceed.get().orElseThrow(), connection);
-        }
         int count = call.method().getParameterCount();
         if (count > 0 && call.argument(count - 1) instanceof Cursors.Delivery<?>) {
             return connection.deliver((Cursors<MemoryTransaction>) target, call.argument(0), call.argument(count - 1));

@@ -5,7 +5,6 @@ import dev.fanout.internal.store.Appends;
 import dev.fanout.internal.store.Claims;
 import dev.fanout.internal.store.Erasures;
 import dev.fanout.internal.store.FailureFacts;
-import dev.fanout.internal.store.History;
 import dev.fanout.internal.store.Inclusions;
 import dev.fanout.internal.store.Lag;
 import dev.fanout.internal.store.Layout;
@@ -14,6 +13,7 @@ import dev.fanout.internal.store.Lifecycle;
 import dev.fanout.internal.store.Notifications;
 import dev.fanout.internal.store.PendingChanges;
 import dev.fanout.internal.store.Platform;
+import dev.fanout.internal.store.RebuildRecords;
 import dev.fanout.internal.store.Retention;
 import dev.fanout.internal.store.Storage;
 import dev.fanout.testkit.internal.Parts;
@@ -52,7 +52,7 @@ final class UnreliableStore {
         store = Parts.map(store, (type, part) -> UNROUTED.contains(type) ? part : route(type, part, connection));
         store = Parts.intercept(store, Lifecycle.class, "open", call -> connection.write(() -> call.<Layout>proceed()));
         // The projection's store is empty by now, even if the call fails.
-        store = Parts.intercept(store, History.class, "emptied", call -> {
+        store = Parts.intercept(store, RebuildRecords.class, "emptied", call -> {
             recording.storeReset(call.<Layout.Rebuilding>argument(1).child());
             return call.proceed();
         });

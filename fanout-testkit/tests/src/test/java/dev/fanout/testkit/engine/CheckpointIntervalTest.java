@@ -14,7 +14,6 @@ import dev.fanout.Outcome;
 import dev.fanout.Projection;
 import dev.fanout.Settings;
 import dev.fanout.internal.store.Log;
-import dev.fanout.internal.store.LogProbes;
 import dev.fanout.internal.store.LogRecord;
 import dev.fanout.internal.store.Storage;
 import dev.fanout.testkit.memory.MemoryTransaction;
@@ -170,7 +169,7 @@ class CheckpointIntervalTest extends VirtualScene {
                     .build());
         }
         Storage<MemoryTransaction> store = Intercepted.store(Storage.of(connect()), Log.class, recording);
-        Fanout<MemoryTransaction> fanout = start(node(Intercepted.store(store, LogProbes.class, recording), HOURLY));
+        Fanout<MemoryTransaction> fanout = start(node(store, HOURLY));
         deferring(fanout);
         calls.clear();
 

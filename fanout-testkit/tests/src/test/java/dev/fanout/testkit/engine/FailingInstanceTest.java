@@ -190,8 +190,7 @@ class FailingInstanceTest extends QueueScene {
         queue.remove("a");
         time.pass(Duration.ofSeconds(2));
 
-        assertThat(Storage.of(database.connect(time)).queues().blocks().of(QUEUE, 0))
-                .isEmpty();
+        assertThat(Storage.of(database.connect(time)).blocks().of(QUEUE, 0)).isEmpty();
     }
 
     @Test

@@ -15,7 +15,7 @@ import dev.fanout.Outcome;
 import dev.fanout.Settings;
 import dev.fanout.StartRefusedException;
 import dev.fanout.StoreUnavailableException;
-import dev.fanout.internal.store.History;
+import dev.fanout.internal.store.Pruning;
 import dev.fanout.internal.store.Storage;
 import dev.fanout.testkit.memory.MemoryDatabase;
 import dev.fanout.testkit.memory.MemoryTransaction;
@@ -190,7 +190,7 @@ class HistoryRetentionTest {
     }
 
     private FanoutBuilder<MemoryTransaction> node(Settings settings) {
-        return Fanout.builder(Intercepted.store(Storage.of(database.connect(time.another())), History.class, call -> {
+        return Fanout.builder(Intercepted.store(Storage.of(database.connect(time.another())), Pruning.class, call -> {
                             if (call.is("expire")) {
                                 batches.add((Long) call.arguments()[3]);
                                 if (pruningFails) {

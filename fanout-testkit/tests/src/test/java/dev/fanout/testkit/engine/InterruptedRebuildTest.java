@@ -9,7 +9,7 @@ import dev.fanout.Outcome;
 import dev.fanout.Rebuild;
 import dev.fanout.Status;
 import dev.fanout.StoreUnavailableException;
-import dev.fanout.internal.store.History;
+import dev.fanout.internal.store.RebuildRecords;
 import dev.fanout.internal.store.Storage;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import java.time.Duration;
@@ -67,8 +67,8 @@ class InterruptedRebuildTest extends VirtualScene {
 
     /** Crashes the database once, and loses every commit that was not flushed. */
     private Storage<MemoryTransaction> crashingAfterTheBackfill() {
-        return Intercepted.store(Storage.of(connect()), History.class, call -> {
-            boolean completes = call.is("move") && ((History.Place) call.arguments()[4]).through() && !crashed;
+        return Intercepted.store(Storage.of(connect()), RebuildRecords.class, call -> {
+            boolean completes = call.is("move") && ((RebuildRecords.Place) call.arguments()[4]).through() && !crashed;
             if (!completes) {
                 return call.proceed();
             }
@@ -82,7 +82,7 @@ class InterruptedRebuildTest extends VirtualScene {
 
     /** Keeps the rebuild running, because partition 1 can never store its progress. */
     private Storage<MemoryTransaction> stallingPartitionOne() {
-        return Intercepted.store(Storage.of(connect()), History.class, call -> {
+        return Intercepted.store(Storage.of(connect()), RebuildRecords.class, call -> {
             if (call.is("move") && call.arguments()[2].equals(1)) {
                 throw new StoreUnavailableException("the connection was lost", null);
             }

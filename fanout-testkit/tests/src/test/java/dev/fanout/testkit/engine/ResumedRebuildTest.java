@@ -8,7 +8,7 @@ import dev.fanout.Fanout;
 import dev.fanout.Rebuild;
 import dev.fanout.Rebuilds.Option;
 import dev.fanout.Settings;
-import dev.fanout.internal.store.History;
+import dev.fanout.internal.store.RebuildRecords;
 import dev.fanout.internal.store.StaleStateException;
 import dev.fanout.internal.store.Storage;
 import dev.fanout.internal.store.StreamPartition;
@@ -68,7 +68,7 @@ class ResumedRebuildTest {
 
     /** Behind the first page the older records vanish from the log, and the rebuild has to look where it stands. */
     private Storage<MemoryTransaction> interrupting(Storage<MemoryTransaction> store) {
-        return Intercepted.store(store, History.class, call -> {
+        return Intercepted.store(store, RebuildRecords.class, call -> {
             Object answer = call.proceed();
             if (call.is("move") && !interrupted) {
                 interrupted = true;

@@ -11,8 +11,8 @@ import dev.fanout.Outcome;
 import dev.fanout.Projection;
 import dev.fanout.Rebuild;
 import dev.fanout.StoreUnavailableException;
-import dev.fanout.internal.store.History;
 import dev.fanout.internal.store.Leases;
+import dev.fanout.internal.store.RebuildRecords;
 import dev.fanout.internal.store.Storage;
 import dev.fanout.testkit.engine.Intercepted.Call;
 import dev.fanout.testkit.memory.MemoryTransaction;
@@ -137,9 +137,9 @@ class StaleResetTest extends ShelfScene {
 
     /** Asks the database: either node may be the one that stands still, and would not answer. */
     private void awaitFilled() {
-        History history = Storage.of(database.connect()).history();
+        RebuildRecords rebuilds = Storage.of(database.connect()).rebuilds();
         await().atMost(LONG)
-                .until(() -> history.latest("shelf").map(Rebuild::state).equals(Optional.of(Rebuild.State.DONE)));
+                .until(() -> rebuilds.latest("shelf").map(Rebuild::state).equals(Optional.of(Rebuild.State.DONE)));
     }
 
     private Fanout<MemoryTransaction> started(Node node) {
@@ -169,7 +169,7 @@ class StaleResetTest extends ShelfScene {
         Storage<MemoryTransaction> store() {
             return Intercepted.store(
                     Intercepted.store(Storage.of(database.connect()), Leases.class, this::whenAwake),
-                    History.class,
+                    RebuildRecords.class,
                     this::unlessCutOff);
         }
 

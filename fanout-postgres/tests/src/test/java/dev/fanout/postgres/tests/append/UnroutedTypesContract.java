@@ -119,7 +119,7 @@ abstract class UnroutedTypesContract<T> {
         int stream = billingStore.leases().survey().layout().stream("billing")
                 .orElseThrow()
                 .no();
-        return billingStore.acceptedLosses().acceptsUnrouted(stream, type);
+        return billingStore.lag().acceptsUnrouted(stream, type);
     }
 
     private Problem awaitReport(String type) {

@@ -86,7 +86,7 @@ final class Filling {
                         .distinct()
                         .toList(),
                 undecided,
-                side.store.queues().blocks().of(World.QUEUE, partition).stream()
+                side.store.blocks().of(World.QUEUE, partition).stream()
                         .map(one -> new Decided(one.instance(), one.entityNo(), upTo))
                         .toList());
     }

@@ -6,7 +6,8 @@ import dev.fanout.internal.store.History;
 import dev.fanout.internal.store.History.Ahead;
 import dev.fanout.internal.store.History.Numbered;
 import dev.fanout.internal.store.History.Page;
-import dev.fanout.internal.store.History.Pruned;
+import dev.fanout.internal.store.Pruning;
+import dev.fanout.internal.store.Pruning.Pruned;
 import dev.fanout.postgres.tests.differential.Nodes.Take;
 import dev.fanout.postgres.tests.differential.Publications.Held;
 import dev.fanout.postgres.tests.differential.Publications.Retain;
@@ -100,6 +101,7 @@ final class Histories {
         @Override
         public <T> String on(Side<T> side) {
             History history = side.store.history();
+            Pruning pruning = side.store.pruning();
             Map<Long, String> names = entities(side).stream()
                     .collect(Collectors.toMap(Numbered::no, one -> one.entity().toString()));
             Ahead ahead = history.ahead(side.book.partition(stream, partition), from, limit);
@@ -120,15 +122,16 @@ final class Histories {
         @Override
         public <T> String on(Side<T> side) {
             History history = side.store.history();
+            Pruning pruning = side.store.pruning();
             Instant before = side.store.retention().now().plus(Duration.ofHours(old ? 1 : -1));
             Set<Integer> streams = World.STREAMS.keySet().stream()
                     .map(side.book::number)
                     .collect(Collectors.toCollection(HashSet::new));
-            Set<Integer> prunable = history.prunable(streams, before);
-            Pruned first = history.prune(before, 0, limit);
-            Pruned second = history.prune(before, first.last(), limit);
+            Set<Integer> prunable = pruning.prunable(streams, before);
+            Pruned first = pruning.prune(before, 0, limit);
+            Pruned second = pruning.prune(before, first.last(), limit);
             return "of " + names(prunable, side) + " " + first.events() + " and " + second.events() + ", now "
-                    + names(history.pruned().keySet(), side);
+                    + names(pruning.pruned().keySet(), side);
         }
 
         private static List<String> names(Set<Integer> streams, Side<?> side) {

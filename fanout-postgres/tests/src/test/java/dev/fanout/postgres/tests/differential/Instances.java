@@ -110,7 +110,7 @@ final class Instances {
         @Override
         public <T> String on(Side<T> side) {
             InstanceSpec spec = World.spec(name);
-            Blocks blocks = side.store.queues().blocks();
+            Blocks blocks = side.store.blocks();
             List<ParkedEntity> parked = new ArrayList<>(blocks.parked(World.QUEUE, spec.tenant(), spec.id(), ALL));
             parked.sort(Comparator.comparing(one -> one.entity().toString()));
             Optional<EntityRef> meant =
@@ -170,7 +170,7 @@ final class Instances {
             return IntStream.range(0, World.partitionsOf(World.QUEUE))
                     .mapToObj(partition -> "\n    horizon "
                             + queues.horizon(side.book.attachment(World.QUEUE, true), partition) + ", blocked "
-                            + queues.blocks().of(World.QUEUE, partition).stream()
+                            + side.store.blocks().of(World.QUEUE, partition).stream()
                                     .map(one -> words(one, side))
                                     .sorted()
                                     .toList())
@@ -179,12 +179,7 @@ final class Instances {
 
         private static String words(Blocks.Block one, Side<?> side) {
             return side.lines.name(one.instance()) + " " + side.book.entity(one.entityNo()) + " " + one.parked()
-                    + side
-                            .store
-                            .queues()
-                            .blocks()
-                            .undecided(one.instance(), one.entityNo(), 0, 2, Long.MAX_VALUE)
-                            .stream()
+                    + side.store.blocks().undecided(one.instance(), one.entityNo(), 0, 2, Long.MAX_VALUE).stream()
                             .map(record -> List.of(
                                     record.position(),
                                     record.event().version(),

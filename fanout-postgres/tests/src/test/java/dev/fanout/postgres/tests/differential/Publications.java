@@ -149,7 +149,7 @@ final class Publications {
 
         @Override
         public <T> String on(Side<T> side) {
-            return side.store.tenants().read(side.book.number("audit"), tenant, after, limit, bytes).stream()
+            return side.store.log().readTenant(side.book.number("audit"), tenant, after, limit, bytes).stream()
                     .map(event -> "\n    " + Words.event(event) + " " + event.gateVersion())
                     .collect(Collectors.joining());
         }

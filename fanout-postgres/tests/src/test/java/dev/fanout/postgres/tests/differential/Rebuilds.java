@@ -4,12 +4,12 @@ package dev.fanout.postgres.tests.differential;
 import dev.fanout.Rebuild;
 import dev.fanout.Rebuild.Form;
 import dev.fanout.internal.store.Cursors.Cursor;
-import dev.fanout.internal.store.History;
-import dev.fanout.internal.store.History.Order;
-import dev.fanout.internal.store.History.Place;
 import dev.fanout.internal.store.Layout.Attachment;
 import dev.fanout.internal.store.Layout.Rebuilding;
 import dev.fanout.internal.store.Lease;
+import dev.fanout.internal.store.RebuildRecords;
+import dev.fanout.internal.store.RebuildRecords.Order;
+import dev.fanout.internal.store.RebuildRecords.Place;
 import dev.fanout.postgres.tests.differential.Children.Restored;
 import dev.fanout.postgres.tests.differential.Nodes.Take;
 import dev.fanout.postgres.tests.differential.Publications.Held;
@@ -85,7 +85,7 @@ final class Rebuilds {
         @Override
         public <T> String on(Side<T> side) {
             Order order = new Order(child, form, empties, !empties, World.epoch(child, nth));
-            boolean begun = side.store.history().begin(order);
+            boolean begun = side.store.rebuilds().begin(order);
             side.book.met(side.store.leases().survey().layout());
             return "begun " + begun;
         }
@@ -96,7 +96,7 @@ final class Rebuilds {
 
         @Override
         public <T> String on(Side<T> side) {
-            return "called off " + side.store.history().cancel(child);
+            return "called off " + side.store.rebuilds().cancel(child);
         }
     }
 
@@ -124,7 +124,7 @@ final class Rebuilds {
         public <T> String on(Side<T> side) {
             Rebuilding known = side.book.rebuild(child).orElseThrow();
             Lease lease = lease("rebuild/" + child, held, side);
-            boolean proceeded = side.store.history().proceed(lease, known, known.state());
+            boolean proceeded = side.store.rebuilds().proceed(lease, known, known.state());
             side.book.met(side.store.leases().survey().layout());
             return words(known, side.book) + " proceeded " + proceeded;
         }
@@ -141,7 +141,7 @@ final class Rebuilds {
         @Override
         public <T> String on(Side<T> side) {
             Lease lease = lease("rebuild/" + child, held, side);
-            side.store.history().blame(lease, side.book.rebuild(child).orElseThrow(), "no disk");
+            side.store.rebuilds().blame(lease, side.book.rebuild(child).orElseThrow(), "no disk");
             return "blamed";
         }
     }
@@ -156,16 +156,16 @@ final class Rebuilds {
 
         @Override
         public <T> String on(Side<T> side) {
-            History history = side.store.history();
+            RebuildRecords rebuilds = side.store.rebuilds();
             Rebuilding known = side.book.rebuild(child).orElseThrow();
             Lease lease = lease("child/" + side.book.name(known.attachment()) + "/" + partition, held, side);
-            Place from = history.place(known, partition);
+            Place from = rebuilds.place(known, partition);
             Cursor behind = side.book
                     .met(known.attachment())
                     .map(filled -> side.store.cursors().cursor(filled, partition))
                     .orElse(Cursor.START);
             Place to = new Place(from.step() + 1, 7, 3, from.examined() + 3, from.applied() + 2, through);
-            history.move(lease, known, partition, behind, to);
+            rebuilds.move(lease, known, partition, behind, to);
             return from + " to " + to;
         }
     }
@@ -176,13 +176,13 @@ final class Rebuilds {
         @Override
         public <T> String on(Side<T> side) {
             Attachment attachment = side.book.attachment(child, true);
-            return side.store.history().latest(child).map(Look::words).orElse("none")
+            return side.store.rebuilds().latest(child).map(Look::words).orElse("none")
                     + side.book
                             .rebuild(child)
-                            .flatMap(known -> side.store.history().rebuild(known))
+                            .flatMap(known -> side.store.rebuilds().rebuild(known))
                             .map(report -> "\n    the one that is known: " + report.state())
                             .orElse("")
-                    + "\n    owned " + side.store.history().isOwned(child)
+                    + "\n    owned " + side.store.rebuilds().isOwned(child)
                     + side.store.attachments().holdings(attachment, 0, 100).stream()
                             .map(one -> "\n    holds " + one.entity() + " v" + one.version()
                                     + (one.deleted() ? " deleted" : ""))

@@ -4,12 +4,12 @@ package dev.fanout.postgres.tests.differential;
 import dev.fanout.EntityRef;
 import dev.fanout.HistoryPolicy;
 import dev.fanout.internal.store.Erasures;
-import dev.fanout.internal.store.History;
-import dev.fanout.internal.store.History.Batch;
 import dev.fanout.internal.store.History.Numbered;
-import dev.fanout.internal.store.History.Rule;
 import dev.fanout.internal.store.Layout;
 import dev.fanout.internal.store.Layout.Attachment;
+import dev.fanout.internal.store.Pruning;
+import dev.fanout.internal.store.Pruning.Batch;
+import dev.fanout.internal.store.Pruning.Rule;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -55,8 +55,8 @@ final class Removals {
         return all;
     }
 
-    private static History policies(Side<?> side) {
-        return side.store.history();
+    private static Pruning pruning(Side<?> side) {
+        return side.store.pruning();
     }
 
     private static Layout layout(Side<?> side) {
@@ -92,8 +92,8 @@ final class Removals {
         public <T> String on(Side<T> side) {
             return layout(side).stream(stream)
                     .map(stored -> {
-                        policies(side).setPolicy(stored.no(), policy);
-                        return policies(side).policies().get(stored.no());
+                        pruning(side).setPolicy(stored.no(), policy);
+                        return pruning(side).policies().get(stored.no());
                     })
                     .toString();
         }
@@ -105,10 +105,10 @@ final class Removals {
         public <T> String on(Side<T> side) {
             Instant now = side.store.retention().now().plus(Duration.ofDays(lastRecordsExpired ? 30 : 1));
             List<String> lines =
-                    new ArrayList<>(List.of("summarizing " + policies(side).summarizeLogs()));
-            policies(side).routes(0, ALL).first().keySet().stream()
+                    new ArrayList<>(List.of("summarizing " + pruning(side).summarizeLogs()));
+            pruning(side).routes(0, ALL).first().keySet().stream()
                     .filter(route -> !route.isEmpty()
-                            && policies(side).policies().keySet().containsAll(route))
+                            && pruning(side).policies().keySet().containsAll(route))
                     .sorted(Comparator.comparing(route ->
                             route.stream().map(side.book::stream).toList().toString()))
                     .forEach(route -> {
@@ -123,7 +123,7 @@ final class Removals {
         }
 
         private static Batch prune(Side<?> side, List<Integer> route, Instant now) {
-            Map<Integer, HistoryPolicy> stored = policies(side).policies();
+            Map<Integer, HistoryPolicy> stored = pruning(side).policies();
             Map<Boolean, Set<Integer>> windowed = route.stream()
                     .collect(Collectors.partitioningBy(
                             stream -> stored.get(stream).window().isPresent(), Collectors.toSet()));
@@ -132,7 +132,7 @@ final class Removals {
                     windowed.get(false),
                     windowed.get(true),
                     windowed.get(true).isEmpty() ? Optional.empty() : Optional.of(now));
-            return policies(side).prune(side.book.lease("retention", true), rule, now, 0, ALL);
+            return pruning(side).prune(side.book.lease("retention", true), rule, now, 0, ALL);
         }
     }
 
@@ -141,12 +141,12 @@ final class Removals {
         public <T> String on(Side<T> side) {
             return byEntity(
                             side,
-                            all -> policies(side).gaps(side.book.number(stream), all),
+                            all -> side.store.history().gaps(side.book.number(stream), all),
                             gap -> List.of(
                                     gap.end(), new TreeMap<>(gap.laterTypes()), new TreeSet<>(gap.removedTypes())))
                     + "\n"
                     + children(side).stream()
-                            .filter(policies(side)::lacksAppliedEvents)
+                            .filter(side.store.history()::lacksAppliedEvents)
                             .map(Attachment::child)
                             .toList();
         }
@@ -175,7 +175,7 @@ final class Removals {
         @Override
         public <T> String on(Side<T> side) {
             Erasures evidence = side.store.erasures();
-            boolean exact = policies(side).policies().values().stream()
+            boolean exact = pruning(side).policies().values().stream()
                     .allMatch(policy -> policy.window().isEmpty());
             List<String> lines = new ArrayList<>();
             lines.add(byEntity(side, evidence::erasedVersions, version -> version));

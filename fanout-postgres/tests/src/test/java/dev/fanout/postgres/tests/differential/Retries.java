@@ -95,7 +95,7 @@ final class Retries {
             InstanceSpec spec = World.spec(name);
             return "unparked "
                     + side.store
-                            .boundedUnparking()
+                            .blocks()
                             .unparkUntil(World.QUEUE, spec.tenant(), spec.id(), Optional.empty(), until, discards);
         }
     }

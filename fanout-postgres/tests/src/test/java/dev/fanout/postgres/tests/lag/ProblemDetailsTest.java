@@ -9,7 +9,7 @@ import dev.fanout.Outcome;
 import dev.fanout.Status.Problem;
 import dev.fanout.Store;
 import dev.fanout.internal.problem.ProblemKind;
-import dev.fanout.internal.store.AcceptedLosses;
+import dev.fanout.internal.store.Lag;
 import dev.fanout.internal.store.RemedyTemplate;
 import dev.fanout.internal.store.Storage;
 import dev.fanout.postgres.PostgresStore;
@@ -63,7 +63,7 @@ class ProblemDetailsTest {
                 .child("view", child -> child.of("shop").projection(event -> Outcome.applied()))
                 .build()) {
             fanout.start();
-            AcceptedLosses losses = Storage.of(store).acceptedLosses();
+            Lag losses = Storage.of(store).lag();
             Problem problem =
                     ProblemKind.EVENTS_NOT_ROUTED.problem("shop", "lacks the entity type 'order'", "Resolve it.");
             losses.reportUnrouted(problem, Set.of("order"));

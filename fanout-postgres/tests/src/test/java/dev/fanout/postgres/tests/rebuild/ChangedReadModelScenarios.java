@@ -492,13 +492,13 @@ abstract class ChangedReadModelScenarios<T> {
         deploy(ORDERS, placed);
         append("order.cancelled:1");
         node.rebuilds().setHistoryPolicy("orders", HistoryPolicy.window(Duration.ofDays(30)));
-        Object policies = store.history().policies();
+        Object policies = store.pruning().policies();
         int attachment = store.attachments().all().get(0).attachment().no();
 
         deploy(ORDERS, cancelled);
 
         assertThat(reports(cancelled)).hasSize(1);
-        assertThat(store.history().policies()).isEqualTo(policies);
+        assertThat(store.pruning().policies()).isEqualTo(policies);
         assertThat(store.attachments().all().get(0).attachment().no()).isEqualTo(attachment);
     }
 

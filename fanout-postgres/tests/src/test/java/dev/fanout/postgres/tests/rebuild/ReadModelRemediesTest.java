@@ -188,7 +188,7 @@ class ReadModelRemediesTest {
         PostgresStore store = PostgresStore.of(pool);
         try (Fanout<Connection> opened = Fanout.builder(store).build()) {
             assertThat(opened.children().list()).isNotEmpty();
-            return Storage.of(store).acceptedLosses().acceptsUnrouted(stream, entityType);
+            return Storage.of(store).lag().acceptsUnrouted(stream, entityType);
         }
     }
 

@@ -1,12 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.postgres.internal.rebuild;
 
-import dev.fanout.EntityRef;
 import dev.fanout.HistoryPolicy;
 import dev.fanout.internal.store.FencedException;
-import dev.fanout.internal.store.History;
-import dev.fanout.internal.store.Layout.Attachment;
 import dev.fanout.internal.store.Lease;
+import dev.fanout.internal.store.Pruning;
 import dev.fanout.jdbc.internal.NamedStatement;
 import dev.fanout.postgres.internal.jdbc.EventRowMapper;
 import dev.fanout.postgres.internal.jdbc.PooledConnectionRunner;
@@ -20,12 +18,13 @@ import java.sql.SQLException;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** Stores history policies and prunes by them, one batch per transaction. */
-abstract class PostgresHistoryPolicies implements History {
+/** Stores history policies and prunes the history, one batch per transaction. */
+public final class PostgresPruning implements Pruning {
 
     private static final int CHUNKS_PER_BATCH = 50;
     private static final String LOCK_NOT_AVAILABLE = "55P03";
@@ -34,7 +33,7 @@ abstract class PostgresHistoryPolicies implements History {
     private final PooledConnectionRunner runner;
     private final Statements sql;
 
-    PostgresHistoryPolicies(StoreContext context) {
+    public PostgresPruning(StoreContext context) {
         this.context = context;
         this.runner = context.connectionRunner();
         this.sql = context.statements();
@@ -80,7 +79,7 @@ abstract class PostgresHistoryPolicies implements History {
     }
 
     /** Reads a time for each stream. */
-    Map<Integer, Instant> cutoffs(String query) {
+    private Map<Integer, Instant> cutoffs(String query) {
         return runner.autocommit("reading pruned streams", connection -> {
             Map<Integer, Instant> streams = new HashMap<>();
             try (PreparedStatement statement = connection.prepareStatement(sql.get(query));
@@ -91,79 +90,6 @@ abstract class PostgresHistoryPolicies implements History {
             }
             return streams;
         });
-    }
-
-    @Override
-    public List<Example> unrouted(int stream, Map<String, Long> joinedFrom) {
-        return runner.withLongTimeout("finding events that a stream lacks", connection -> {
-            try (NamedStatement call = sql.prepare(connection, "rebuild/find-unrouted-events")) {
-                call.set("stream", stream)
-                        .set("joined_types", joinedFrom.keySet().toArray(String[]::new))
-                        .set(
-                                "joined_seqs",
-                                joinedFrom.values().stream()
-                                        .mapToLong(seq -> seq)
-                                        .toArray())
-                        .set("import_tenant", EntityRef.DEFAULT_TENANT)
-                        .set("import_type", BASELINE_TYPE);
-                return call.results().all(PostgresHistoryPolicies::example);
-            }
-        });
-    }
-
-    @Override
-    public List<Example> beforeImports(int stream) {
-        return runner.withLongTimeout("finding the events before an import", connection -> {
-            try (NamedStatement call = sql.prepare(connection, "rebuild/find-before-imports")) {
-                call.set("stream", stream)
-                        .set("import_tenant", EntityRef.DEFAULT_TENANT)
-                        .set("import_type", BASELINE_TYPE);
-                return call.results().all(PostgresHistoryPolicies::example);
-            }
-        });
-    }
-
-    private static Example example(ResultSet row) throws SQLException {
-        return new Example(
-                new EntityRef(row.getString(1), row.getString(2), row.getString(3)), row.getLong(4), row.getLong(5));
-    }
-
-    @Override
-    public boolean lacksAppliedEvents(Attachment child) {
-        return runner.withLongTimeout("comparing gates with the history", connection -> {
-            try (NamedStatement call = sql.prepare(connection, "rebuild/lacks-applied-events")) {
-                call.add(child.no());
-                try (ResultSet row = call.executeQuery()) {
-                    return row.next() && row.getBoolean(1);
-                }
-            }
-        });
-    }
-
-    @Override
-    public Map<Long, Gap> gaps(int stream, Collection<Long> entities) {
-        return runner.autocommit("reading gaps in the history", connection -> {
-            try (NamedStatement call = sql.prepare(connection, "jdbc/plan-by-index", "rebuild/read-history-gaps")) {
-                call.add(stream)
-                        .add(entities.stream().mapToLong(Long::longValue).toArray());
-                ResultSet row = call.results().skip(1).rows();
-                Map<Long, Gap> gaps = new HashMap<>();
-                while (row.next()) {
-                    gaps.put(row.getLong(1), gap(row));
-                }
-                return gaps;
-            }
-        });
-    }
-
-    private static Gap gap(ResultSet row) throws SQLException {
-        String[] types = (String[]) row.getArray(3).getArray();
-        Long[] versions = (Long[]) row.getArray(4).getArray();
-        Map<String, Long> later = new HashMap<>();
-        for (int i = 0; i < types.length; i++) {
-            later.put(types[i], versions[i]);
-        }
-        return new Gap(row.getLong(2), later, Set.of((String[]) row.getArray(5).getArray()));
     }
 
     @Override
@@ -289,5 +215,45 @@ abstract class PostgresHistoryPolicies implements History {
         LockTimeout(SQLException cause) {
             super(cause);
         }
+    }
+
+    @Override
+    public Set<Integer> prunable(Set<Integer> streams, Instant before) {
+        return runner.withLongTimeout("finding prunable history", connection -> {
+            Set<Integer> found = new HashSet<>();
+            try (NamedStatement call = sql.prepare(connection, "rebuild/find-prunable")) {
+                call.add(streams.stream().mapToInt(Integer::intValue).toArray()).add(EventRowMapper.micros(before));
+                try (ResultSet row = call.executeQuery()) {
+                    while (row.next()) {
+                        found.add(row.getInt(1));
+                    }
+                }
+            }
+            return found;
+        });
+    }
+
+    @Override
+    public Pruned prune(Instant before, long after, int limit) {
+        long moment = EventRowMapper.micros(before);
+        return runner.withLongTimeout("pruning history", connection -> {
+            try (NamedStatement call = sql.prepare(connection, "rebuild/prune-history")) {
+                call.set("after_seq", after).set("cutoff_micros", moment).set("limit", limit);
+                try (ResultSet row = call.executeQuery()) {
+                    row.next();
+                    return new Pruned(row.getLong(1), row.getLong(2));
+                }
+            }
+        });
+    }
+
+    @Override
+    public Expired expire(Lease lease, Instant before, Set<Integer> needed, long after, int limit) {
+        return new HistoryExpiry(context).expire(lease, before, needed, after, limit);
+    }
+
+    @Override
+    public Map<Integer, Instant> pruned() {
+        return cutoffs("rebuild/read-pruned");
     }
 }

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.postgres.internal.rebuild;
 
-import dev.fanout.EntityRef;
-import dev.fanout.HistoryPage;
 import dev.fanout.Rebuild;
 import dev.fanout.Rebuild.Form;
 import dev.fanout.Rebuild.State;
@@ -11,32 +9,26 @@ import dev.fanout.internal.store.Cursors.Cursor;
 import dev.fanout.internal.store.Layout.Attachment;
 import dev.fanout.internal.store.Layout.Rebuilding;
 import dev.fanout.internal.store.Lease;
-import dev.fanout.internal.store.LogRecord;
 import dev.fanout.internal.store.OrderedHistory;
-import dev.fanout.internal.store.StreamPartition;
+import dev.fanout.internal.store.RebuildRecords;
 import dev.fanout.jdbc.internal.NamedStatement;
 import dev.fanout.postgres.internal.jdbc.EventRowMapper;
 import dev.fanout.postgres.internal.jdbc.PipelinedTransactions;
 import dev.fanout.postgres.internal.jdbc.PooledConnectionRunner;
-import dev.fanout.postgres.internal.jdbc.SqlFailures;
 import dev.fanout.postgres.internal.jdbc.Statements;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
-import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalLong;
-import java.util.Set;
 
-/** Reads the event history, one page per statement, and stores the progress of rebuilds. */
-public final class PostgresHistoryAndRebuilds extends PostgresHistoryPolicies {
+/** Stores the state and the progress of rebuilds. */
+public final class PostgresRebuildRecords implements RebuildRecords {
 
     private final StoreContext storeContext;
     private final PooledConnectionRunner connectionRunner;
@@ -44,8 +36,7 @@ public final class PostgresHistoryAndRebuilds extends PostgresHistoryPolicies {
     private final PipelinedTransactions transactions;
     private final RebuildTransitions transitions;
 
-    public PostgresHistoryAndRebuilds(StoreContext storeContext) {
-        super(storeContext);
+    public PostgresRebuildRecords(StoreContext storeContext) {
         this.storeContext = storeContext;
         this.connectionRunner = storeContext.connectionRunner();
         this.statements = storeContext.statements();
@@ -265,202 +256,5 @@ public final class PostgresHistoryAndRebuilds extends PostgresHistoryPolicies {
                 return call.execute();
             }
         });
-    }
-
-    @Override
-    public List<Numbered> entities(long from, long to, int limit) {
-        return connectionRunner.autocommit("listing entities", connection -> {
-            List<Numbered> entities = new ArrayList<>();
-            try (NamedStatement call = statements.prepare(connection, "jdbc/plan-by-index", "rebuild/list-entities")) {
-                call.add(from).add(to).add(limit);
-                try (ResultSet row = call.results().skip(1).rows()) {
-                    while (row.next()) {
-                        entities.add(new Numbered(
-                                row.getLong(1),
-                                new EntityRef(row.getString(2), row.getString(3), row.getString(4)),
-                                row.getLong(5)));
-                    }
-                }
-            }
-            return entities;
-        });
-    }
-
-    @Override
-    public Page read(List<Long> entities, long after, int stream, int limit, long bytes) {
-        long[] numbers = entities.stream().mapToLong(Long::longValue).toArray();
-        return connectionRunner.autocommit("reading the history", connection -> {
-            try (NamedStatement call = statements.prepare(connection, "jdbc/plan-by-index", "rebuild/read-versions")) {
-                call.set("stream", stream)
-                        .set("entities", numbers)
-                        .set("after_version", after)
-                        .set("limit", limit + 1)
-                        .set("byte_limit", bytes);
-                try (ResultSet rows = call.results().skip(1).rows()) {
-                    return page(rows, limit);
-                }
-            } catch (SQLException e) {
-                throw SqlFailures.ofReading("reading the history", e);
-            }
-        });
-    }
-
-    /** Builds a page. The query asks for one row more than the limit, to detect whether more follow. */
-    private Page page(ResultSet rows, int limit) throws SQLException {
-        EventRowMapper events = new EventRowMapper(rows, storeContext.codec());
-        int foundColumn = rows.findColumn("found");
-        List<LogRecord> records = new ArrayList<>();
-        long examined = 0;
-        long found = 0;
-        long entity = 0;
-        long version = 0;
-        while (examined < limit && rows.next()) {
-            examined++;
-            entity = events.entityNo();
-            version = events.version();
-            found = rows.getLong(foundColumn);
-            events.recordIfComplete().ifPresent(records::add);
-        }
-        return new Page(records, examined, entity, version, examined < found);
-    }
-
-    @Override
-    public HistoryPage readEntity(EntityRef entity, long after, int limit, long bytes) {
-        return new EntityHistoryQuery(storeContext).read(entity, after, limit, bytes);
-    }
-
-    @Override
-    public Optional<Routed> routed(EntityRef entity, int limit) {
-        return connectionRunner.autocommit("reading an entity's streams", connection -> {
-            Map<Integer, Long> versions = new HashMap<>();
-            long entityNo = 0;
-            long readFrom = 0;
-            try (NamedStatement call =
-                    statements.prepare(connection, "jdbc/plan-by-index", "rebuild/read-entity-streams")) {
-                call.set("limit", limit)
-                        .set("tenant", entity.tenant())
-                        .set("type", entity.type())
-                        .set("id", entity.id());
-                try (ResultSet row = call.results().skip(1).rows()) {
-                    while (row.next()) {
-                        entityNo = row.getLong(1);
-                        versions.put(row.getInt(2), row.getLong(3));
-                        readFrom = row.getLong(4);
-                    }
-                }
-            }
-            return versions.isEmpty() ? Optional.empty() : Optional.of(new Routed(entityNo, versions, readFrom));
-        });
-    }
-
-    @Override
-    public Tenants tenantsOf(String type, String id, int limit) {
-        return connectionRunner.autocommit("finding an entity's tenants", connection -> {
-            try (NamedStatement call = statements.prepare(connection, "jdbc/plan-by-index", "rebuild/find-tenants")) {
-                call.set("type", type).set("id", id).set("limit", limit);
-                return call.results()
-                        .skip(1)
-                        .all(row ->
-                                new Tenants(List.of((String[]) row.getArray(1).getArray()), row.getBoolean(2)))
-                        .getFirst();
-            }
-        });
-    }
-
-    @Override
-    public Ahead ahead(StreamPartition partition, long from, int limit) {
-        return connectionRunner.autocommit("reading records ahead of the cursor", connection -> {
-            Map<Long, Long> versions = new HashMap<>();
-            long next = from;
-            try (NamedStatement call = statements.prepare(connection, "jdbc/plan-by-index", "rebuild/read-ahead")) {
-                call.add(partition.stream())
-                        .add(partition.partition())
-                        .add(from)
-                        .add(limit);
-                try (ResultSet row = call.results().skip(1).rows()) {
-                    while (row.next()) {
-                        versions.put(row.getLong(1), row.getLong(2));
-                        next = Math.max(next, row.getLong(3) + 1);
-                    }
-                }
-            }
-            return new Ahead(versions, next);
-        });
-    }
-
-    @Override
-    public OptionalLong firstAhead(StreamPartition partition, long from, int limit, long entityNo, long after) {
-        return connectionRunner.autocommit("searching a backlog for an entity", connection -> {
-            try (NamedStatement call =
-                    statements.prepare(connection, "jdbc/plan-by-index", "rebuild/find-first-ahead")) {
-                call.set("stream", partition.stream())
-                        .set("partition", partition.partition())
-                        .set("from_position", from)
-                        .set("last_position", from + limit - 1)
-                        .set("limit", limit)
-                        .set("entity", entityNo)
-                        .set("after_version", after);
-                return call.results().skip(1).all(row -> row.getLong(1)).stream()
-                        .mapToLong(Long::longValue)
-                        .findFirst();
-            }
-        });
-    }
-
-    @Override
-    public Map<Long, Long> unpublished(int stream) {
-        return connectionRunner.autocommit("reading unpublished versions", connection -> {
-            Map<Long, Long> versions = new HashMap<>();
-            try (NamedStatement call =
-                    statements.prepare(connection, "jdbc/plan-by-index", "rebuild/read-unpublished")) {
-                call.add(stream);
-                try (ResultSet row = call.results().skip(1).rows()) {
-                    while (row.next()) {
-                        versions.put(row.getLong(1), row.getLong(2));
-                    }
-                }
-            }
-            return versions;
-        });
-    }
-
-    @Override
-    public Set<Integer> prunable(Set<Integer> streams, Instant before) {
-        return connectionRunner.withLongTimeout("finding prunable history", connection -> {
-            Set<Integer> found = new HashSet<>();
-            try (NamedStatement call = statements.prepare(connection, "rebuild/find-prunable")) {
-                call.add(streams.stream().mapToInt(Integer::intValue).toArray()).add(EventRowMapper.micros(before));
-                try (ResultSet row = call.executeQuery()) {
-                    while (row.next()) {
-                        found.add(row.getInt(1));
-                    }
-                }
-            }
-            return found;
-        });
-    }
-
-    @Override
-    public Pruned prune(Instant before, long after, int limit) {
-        long moment = EventRowMapper.micros(before);
-        return connectionRunner.withLongTimeout("pruning history", connection -> {
-            try (NamedStatement call = statements.prepare(connection, "rebuild/prune-history")) {
-                call.set("after_seq", after).set("cutoff_micros", moment).set("limit", limit);
-                try (ResultSet row = call.executeQuery()) {
-                    row.next();
-                    return new Pruned(row.getLong(1), row.getLong(2));
-                }
-            }
-        });
-    }
-
-    @Override
-    public Expired expire(Lease lease, Instant before, Set<Integer> needed, long after, int limit) {
-        return new HistoryExpiry(storeContext).expire(lease, before, needed, after, limit);
-    }
-
-    @Override
-    public Map<Integer, Instant> pruned() {
-        return cutoffs("rebuild/read-pruned");
     }
 }

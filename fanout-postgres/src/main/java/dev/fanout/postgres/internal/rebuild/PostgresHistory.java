@@ -1,0 +1,266 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.postgres.internal.rebuild;
+
+import dev.fanout.EntityRef;
+import dev.fanout.HistoryPage;
+import dev.fanout.internal.store.History;
+import dev.fanout.internal.store.Layout.Attachment;
+import dev.fanout.internal.store.LogRecord;
+import dev.fanout.internal.store.StreamPartition;
+import dev.fanout.jdbc.internal.NamedStatement;
+import dev.fanout.postgres.internal.jdbc.EventRowMapper;
+import dev.fanout.postgres.internal.jdbc.PooledConnectionRunner;
+import dev.fanout.postgres.internal.jdbc.SqlFailures;
+import dev.fanout.postgres.internal.jdbc.Statements;
+import dev.fanout.postgres.internal.jdbc.StoreContext;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+
+/** Reads the event history, one page per statement. */
+public final class PostgresHistory implements History {
+
+    private final StoreContext context;
+    private final PooledConnectionRunner runner;
+    private final Statements sql;
+
+    public PostgresHistory(StoreContext context) {
+        this.context = context;
+        this.runner = context.connectionRunner();
+        this.sql = context.statements();
+    }
+
+    @Override
+    public List<Numbered> entities(long from, long to, int limit) {
+        return runner.autocommit("listing entities", connection -> {
+            List<Numbered> entities = new ArrayList<>();
+            try (NamedStatement call = sql.prepare(connection, "jdbc/plan-by-index", "rebuild/list-entities")) {
+                call.add(from).add(to).add(limit);
+                try (ResultSet row = call.results().skip(1).rows()) {
+                    while (row.next()) {
+                        entities.add(new Numbered(
+                                row.getLong(1),
+                                new EntityRef(row.getString(2), row.getString(3), row.getString(4)),
+                                row.getLong(5)));
+                    }
+                }
+            }
+            return entities;
+        });
+    }
+
+    @Override
+    public Page read(List<Long> entities, long after, int stream, int limit, long bytes) {
+        long[] numbers = entities.stream().mapToLong(Long::longValue).toArray();
+        return runner.autocommit("reading the history", connection -> {
+            try (NamedStatement call = sql.prepare(connection, "jdbc/plan-by-index", "rebuild/read-versions")) {
+                call.set("stream", stream)
+                        .set("entities", numbers)
+                        .set("after_version", after)
+                        .set("limit", limit + 1)
+                        .set("byte_limit", bytes);
+                try (ResultSet rows = call.results().skip(1).rows()) {
+                    return page(rows, limit);
+                }
+            } catch (SQLException e) {
+                throw SqlFailures.ofReading("reading the history", e);
+            }
+        });
+    }
+
+    /** Builds a page. The query asks for one row more than the limit, to detect whether more follow. */
+    private Page page(ResultSet rows, int limit) throws SQLException {
+        EventRowMapper events = new EventRowMapper(rows, context.codec());
+        int foundColumn = rows.findColumn("found");
+        List<LogRecord> records = new ArrayList<>();
+        long examined = 0;
+        long found = 0;
+        long entity = 0;
+        long version = 0;
+        while (examined < limit && rows.next()) {
+            examined++;
+            entity = events.entityNo();
+            version = events.version();
+            found = rows.getLong(foundColumn);
+            events.recordIfComplete().ifPresent(records::add);
+        }
+        return new Page(records, examined, entity, version, examined < found);
+    }
+
+    @Override
+    public HistoryPage readEntity(EntityRef entity, long after, int limit, long bytes) {
+        return new EntityHistoryQuery(context).read(entity, after, limit, bytes);
+    }
+
+    @Override
+    public Optional<Routed> routed(EntityRef entity, int limit) {
+        return runner.autocommit("reading an entity's streams", connection -> {
+            Map<Integer, Long> versions = new HashMap<>();
+            long entityNo = 0;
+            long readFrom = 0;
+            try (NamedStatement call = sql.prepare(connection, "jdbc/plan-by-index", "rebuild/read-entity-streams")) {
+                call.set("limit", limit)
+                        .set("tenant", entity.tenant())
+                        .set("type", entity.type())
+                        .set("id", entity.id());
+                try (ResultSet row = call.results().skip(1).rows()) {
+                    while (row.next()) {
+                        entityNo = row.getLong(1);
+                        versions.put(row.getInt(2), row.getLong(3));
+                        readFrom = row.getLong(4);
+                    }
+                }
+            }
+            return versions.isEmpty() ? Optional.empty() : Optional.of(new Routed(entityNo, versions, readFrom));
+        });
+    }
+
+    @Override
+    public Tenants tenantsOf(String type, String id, int limit) {
+        return runner.autocommit("finding an entity's tenants", connection -> {
+            try (NamedStatement call = sql.prepare(connection, "jdbc/plan-by-index", "rebuild/find-tenants")) {
+                call.set("type", type).set("id", id).set("limit", limit);
+                return call.results()
+                        .skip(1)
+                        .all(row ->
+                                new Tenants(List.of((String[]) row.getArray(1).getArray()), row.getBoolean(2)))
+                        .getFirst();
+            }
+        });
+    }
+
+    @Override
+    public Ahead ahead(StreamPartition partition, long from, int limit) {
+        return runner.autocommit("reading records ahead of the cursor", connection -> {
+            Map<Long, Long> versions = new HashMap<>();
+            long next = from;
+            try (NamedStatement call = sql.prepare(connection, "jdbc/plan-by-index", "rebuild/read-ahead")) {
+                call.add(partition.stream())
+                        .add(partition.partition())
+                        .add(from)
+                        .add(limit);
+                try (ResultSet row = call.results().skip(1).rows()) {
+                    while (row.next()) {
+                        versions.put(row.getLong(1), row.getLong(2));
+                        next = Math.max(next, row.getLong(3) + 1);
+                    }
+                }
+            }
+            return new Ahead(versions, next);
+        });
+    }
+
+    @Override
+    public OptionalLong firstAhead(StreamPartition partition, long from, int limit, long entityNo, long after) {
+        return runner.autocommit("searching a backlog for an entity", connection -> {
+            try (NamedStatement call = sql.prepare(connection, "jdbc/plan-by-index", "rebuild/find-first-ahead")) {
+                call.set("stream", partition.stream())
+                        .set("partition", partition.partition())
+                        .set("from_position", from)
+                        .set("last_position", from + limit - 1)
+                        .set("limit", limit)
+                        .set("entity", entityNo)
+                        .set("after_version", after);
+                return call.results().skip(1).all(row -> row.getLong(1)).stream()
+                        .mapToLong(Long::longValue)
+                        .findFirst();
+            }
+        });
+    }
+
+    @Override
+    public Map<Long, Long> unpublished(int stream) {
+        return runner.autocommit("reading unpublished versions", connection -> {
+            Map<Long, Long> versions = new HashMap<>();
+            try (NamedStatement call = sql.prepare(connection, "jdbc/plan-by-index", "rebuild/read-unpublished")) {
+                call.add(stream);
+                try (ResultSet row = call.results().skip(1).rows()) {
+                    while (row.next()) {
+                        versions.put(row.getLong(1), row.getLong(2));
+                    }
+                }
+            }
+            return versions;
+        });
+    }
+
+    @Override
+    public List<Example> unrouted(int stream, Map<String, Long> joinedFrom) {
+        return runner.withLongTimeout("finding events that a stream lacks", connection -> {
+            try (NamedStatement call = sql.prepare(connection, "rebuild/find-unrouted-events")) {
+                call.set("stream", stream)
+                        .set("joined_types", joinedFrom.keySet().toArray(String[]::new))
+                        .set(
+                                "joined_seqs",
+                                joinedFrom.values().stream()
+                                        .mapToLong(seq -> seq)
+                                        .toArray())
+                        .set("import_tenant", EntityRef.DEFAULT_TENANT)
+                        .set("import_type", BASELINE_TYPE);
+                return call.results().all(PostgresHistory::example);
+            }
+        });
+    }
+
+    @Override
+    public List<Example> beforeImports(int stream) {
+        return runner.withLongTimeout("finding the events before an import", connection -> {
+            try (NamedStatement call = sql.prepare(connection, "rebuild/find-before-imports")) {
+                call.set("stream", stream)
+                        .set("import_tenant", EntityRef.DEFAULT_TENANT)
+                        .set("import_type", BASELINE_TYPE);
+                return call.results().all(PostgresHistory::example);
+            }
+        });
+    }
+
+    private static Example example(ResultSet row) throws SQLException {
+        return new Example(
+                new EntityRef(row.getString(1), row.getString(2), row.getString(3)), row.getLong(4), row.getLong(5));
+    }
+
+    @Override
+    public boolean lacksAppliedEvents(Attachment child) {
+        return runner.withLongTimeout("comparing gates with the history", connection -> {
+            try (NamedStatement call = sql.prepare(connection, "rebuild/lacks-applied-events")) {
+                call.add(child.no());
+                try (ResultSet row = call.executeQuery()) {
+                    return row.next() && row.getBoolean(1);
+                }
+            }
+        });
+    }
+
+    @Override
+    public Map<Long, Gap> gaps(int stream, Collection<Long> entities) {
+        return runner.autocommit("reading gaps in the history", connection -> {
+            try (NamedStatement call = sql.prepare(connection, "jdbc/plan-by-index", "rebuild/read-history-gaps")) {
+                call.add(stream)
+                        .add(entities.stream().mapToLong(Long::longValue).toArray());
+                ResultSet row = call.results().skip(1).rows();
+                Map<Long, Gap> gaps = new HashMap<>();
+                while (row.next()) {
+                    gaps.put(row.getLong(1), gap(row));
+                }
+                return gaps;
+            }
+        });
+    }
+
+    private static Gap gap(ResultSet row) throws SQLException {
+        String[] types = (String[]) row.getArray(3).getArray();
+        Long[] versions = (Long[]) row.getArray(4).getArray();
+        Map<String, Long> later = new HashMap<>();
+        for (int i = 0; i < types.length; i++) {
+            later.put(types[i], versions[i]);
+        }
+        return new Gap(row.getLong(2), later, Set.of((String[]) row.getArray(5).getArray()));
+    }
+}
