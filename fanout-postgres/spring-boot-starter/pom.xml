@@ -146,7 +146,7 @@
     </dependency>
     <dependency>
       <groupId>dev.fanout</groupId>
-      <artifactId>fanout-testkit</artifactId>
+      <artifactId>fanout-harness</artifactId>
       <scope>test</scope>
     </dependency>
     <!-- The libraries in test scope test fanout inside applications that use them. -->

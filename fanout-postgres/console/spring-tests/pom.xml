@@ -33,7 +33,7 @@
     </dependency>
     <dependency>
       <groupId>dev.fanout</groupId>
-      <artifactId>fanout-testkit</artifactId>
+      <artifactId>fanout-harness</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>

@@ -9,6 +9,7 @@ import static org.springframework.transaction.event.TransactionPhase.BEFORE_COMM
 import com.zaxxer.hikari.HikariDataSource;
 import dev.fanout.Appended;
 import dev.fanout.Applied;
+import dev.fanout.fixture.PgBouncer;
 import dev.fanout.testkit.ChildJvm;
 import dev.fanout.testkit.EmbeddedPostgres;
 import dev.fanout.testkit.TcpProxy;
@@ -78,8 +79,8 @@ class TransactionPerEventFaultsTest {
     @ValueSource(booleans = {false, true})
     void effectsHappenOnceBehindPgBouncer(boolean jpa) throws Exception {
         AtomicBoolean failed = new AtomicBoolean();
-        try (PgBouncer bouncer = new PgBouncer(database);
-                HikariDataSource pool = pool(bouncer.jdbcUrl(), database.user());
+        try (PgBouncer bouncer = new PgBouncer(database, "pool_mode = transaction", "server_round_robin = 1");
+                HikariDataSource pool = pool(bouncer.jdbcUrl() + "&prepareThreshold=0", database.user());
                 Application app = start(pool, jpa, (event, phase) -> {
                     if (event.equals("a2") && phase == BEFORE_COMMIT && !failed.getAndSet(true)) {
                         throw new IllegalStateException("rolls back once");
