@@ -6,6 +6,7 @@ import java.io.PrintStream;
 import java.time.Duration;
 import java.util.Locale;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
@@ -35,8 +36,10 @@ public final class ProgressBar implements Consumer<Progress> {
      * @return the bar, not shown yet
      */
     public static ProgressBar on(PrintStream out) {
-        Console console = System.console();
-        return new ProgressBar(Objects.requireNonNull(out, "out"), console != null && console.isTerminal());
+        boolean isTerminal = Optional.ofNullable(System.console())
+                .filter(Console::isTerminal)
+                .isPresent();
+        return new ProgressBar(Objects.requireNonNull(out, "out"), isTerminal);
     }
 
     /**

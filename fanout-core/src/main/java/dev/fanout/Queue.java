@@ -75,7 +75,7 @@ public interface Queue {
          *
          * <pre>{@code
          * if (item.attempt() > 3) {
-         *     jdbc.update("update orders set state = 'FAILED' where id = ? and state = 'PLACED'", order.id());
+         *     orders.markFailedIfStillPlaced(order.id());
          *     return;
          * }
          * }</pre>

@@ -11,6 +11,7 @@ import java.io.InputStreamReader;
 import java.io.PrintStream;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.logging.LogManager;
 
 /** The entry point of {@code fanout.jar}. Run it with {@code --help} to list the commands. */
@@ -54,7 +55,6 @@ public final class Main {
     }
 
     private static boolean isInteractive() {
-        Console console = System.console();
-        return console != null && console.isTerminal();
+        return Optional.ofNullable(System.console()).filter(Console::isTerminal).isPresent();
     }
 }

@@ -24,8 +24,6 @@ public final class FanoutRuntimeHints implements RuntimeHintsRegistrar {
     private static final List<String> CALLED_BY_NAME = List.of(
             "com.zaxxer.hikari.HikariConfig",
             "com.zaxxer.hikari.HikariDataSource",
-            "com.zaxxer.hikari.HikariCredentialsProvider",
-            "com.zaxxer.hikari.util.Credentials",
             "dev.fanout.kafka.KafkaSink",
             "dev.fanout.kafka.KafkaSink$Builder",
             "java.sql.SQLException",

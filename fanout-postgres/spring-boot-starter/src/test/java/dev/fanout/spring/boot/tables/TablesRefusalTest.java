@@ -152,7 +152,7 @@ class TablesRefusalTest {
 
         assertThat(shop.awaitState(State.DONE).form()).isEqualTo(Rebuild.Form.IN_PLACE);
         assertThat(shop.total()).isEqualTo(6);
-        // A node of 0.12 could not read the request otherwise.
+        // A stored format: the option has its own column.
         assertThat(database.column("select options::text from fanout.rebuild_request"))
                 .containsExactly("{}");
 
