@@ -228,7 +228,7 @@ final class ModulithContender implements Contender {
             resubmit();
             ScheduledExecutorService retries = Executors.newSingleThreadScheduledExecutor();
             if (workload == Workload.OUTAGE) {
-                var unused = retries.scheduleWithFixedDelay(this::resubmitIfIdle, 1, 1, TimeUnit.SECONDS);
+                var _ = retries.scheduleWithFixedDelay(this::resubmitIfIdle, 1, 1, TimeUnit.SECONDS);
             }
             return new Delivery() {
                 @Override

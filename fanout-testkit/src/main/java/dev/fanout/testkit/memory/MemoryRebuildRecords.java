@@ -35,13 +35,11 @@ final class MemoryRebuildRecords implements RebuildRecords {
 
     private final MemoryDatabase database;
     private final NodeConnection nodeConnection;
-    private final StoreConfig storeConfig;
     private final RebuildCursors rebuildCursors;
 
-    MemoryRebuildRecords(MemoryDatabase database, NodeConnection nodeConnection, StoreConfig storeConfig) {
+    MemoryRebuildRecords(MemoryDatabase database, NodeConnection nodeConnection) {
         this.database = database;
         this.nodeConnection = nodeConnection;
-        this.storeConfig = storeConfig;
         this.rebuildCursors = new RebuildCursors(database);
     }
 

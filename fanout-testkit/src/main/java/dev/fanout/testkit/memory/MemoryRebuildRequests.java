@@ -14,12 +14,12 @@ final class MemoryRebuildRequests implements RebuildRequests {
 
     private final MemoryDatabase database;
     private final NodeConnection nodeConnection;
-    private final MemoryRebuildRecords history;
+    private final MemoryRebuildRecords rebuilds;
 
-    MemoryRebuildRequests(MemoryDatabase database, NodeConnection nodeConnection, StoreConfig storeConfig) {
+    MemoryRebuildRequests(MemoryDatabase database, NodeConnection nodeConnection) {
         this.database = database;
         this.nodeConnection = nodeConnection;
-        this.history = new MemoryRebuildRecords(database, nodeConnection, storeConfig);
+        this.rebuilds = new MemoryRebuildRecords(database, nodeConnection);
     }
 
     @Override
@@ -43,7 +43,7 @@ final class MemoryRebuildRequests implements RebuildRequests {
                     .noneMatch(request -> request.id().equals(id))) {
                 return false;
             }
-            history.start(order);
+            rebuilds.start(order);
             return database.rebuildRequests.close(id, new Answer(Optional.empty()));
         });
     }

@@ -48,7 +48,7 @@ public final class MemoryStore extends Store<MemoryTransaction> {
         this.appends = new MemoryAppends(database, nodeConnection, storeConfig);
         MemoryLog log = new MemoryLog(database, nodeConnection, storeConfig);
         MemoryQueues queues = new MemoryQueues(database, nodeConnection, storeConfig);
-        MemoryRebuildRecords rebuilds = new MemoryRebuildRecords(database, nodeConnection, storeConfig);
+        MemoryRebuildRecords rebuilds = new MemoryRebuildRecords(database, nodeConnection);
         MemoryLeases leases = new MemoryLeases(database, nodeConnection, notifications, storeConfig, platform);
         this.attachments = new MemoryAttachments(database, nodeConnection, rebuilds);
         this.inclusions = new MemoryInclusions(database, nodeConnection, rebuilds);
@@ -80,7 +80,7 @@ public final class MemoryStore extends Store<MemoryTransaction> {
                 rebuilds,
                 new MemoryOrderedHistory(database, nodeConnection, storeConfig),
                 new MemoryGains(database, nodeConnection),
-                new MemoryRebuildRequests(database, nodeConnection, storeConfig),
+                new MemoryRebuildRequests(database, nodeConnection),
                 new MemoryAuditRecords(database, nodeConnection, storeConfig),
                 new MemoryRetention(database, nodeConnection),
                 new MemoryErasures(database, nodeConnection, appends, platform),

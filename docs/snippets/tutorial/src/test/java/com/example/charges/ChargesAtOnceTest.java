@@ -52,7 +52,7 @@ class ChargesAtOnceTest {
                 most.accumulateAndGet(running.incrementAndGet(), Math::max);
                 begun.countDown();
                 try {
-                    var unused = begun.await(patience.toMillis(), TimeUnit.MILLISECONDS);
+                    var _ = begun.await(patience.toMillis(), TimeUnit.MILLISECONDS);
                 } catch (InterruptedException e) {
                     throw new IllegalStateException(e);
                 }

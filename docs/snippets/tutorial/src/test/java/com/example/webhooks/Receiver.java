@@ -79,7 +79,7 @@ final class Receiver implements Webhooks.Endpoints, AutoCloseable {
     }
 
     String secret(String tenant) {
-        return secrets.computeIfAbsent(tenant, unused -> {
+        return secrets.computeIfAbsent(tenant, _ -> {
             byte[] key = new byte[32];
             random.nextBytes(key);
             return "whsec_" + Base64.getEncoder().encodeToString(key);

@@ -200,7 +200,9 @@ class InterceptorTest {
 
     private FanoutInterceptor observations() {
         ObservationRegistry registry = ObservationRegistry.create();
-        registry.observationConfig().observationHandler(DefaultMeterObservationHandler.builder(meters).build());
+        registry.observationConfig()
+                .observationHandler(
+                        DefaultMeterObservationHandler.builder(meters).build());
         return new ObservationInterceptor(registry);
     }
 

@@ -39,8 +39,7 @@ class SupertypeParameterTest {
         final Map<String, List<Class<?>>> received = new ConcurrentHashMap<>();
 
         void add(String method, Object event) {
-            received.computeIfAbsent(method, _ -> new CopyOnWriteArrayList<>())
-                    .add(event.getClass());
+            received.computeIfAbsent(method, _ -> new CopyOnWriteArrayList<>()).add(event.getClass());
         }
     }
 
