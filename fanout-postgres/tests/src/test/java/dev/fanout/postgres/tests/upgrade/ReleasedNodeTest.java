@@ -107,7 +107,9 @@ class ReleasedNodeTest {
                 }
                 awaitDeliveries(node, database);
                 node.awaitSuccess();
-                assertThat(node.output()).doesNotContain("deadlock", "ERROR");
+                // The dump has paused children, which the node reports as errors.
+                assertThat(node.output().replaceAll(".*problem started kind=paused .*", ""))
+                        .doesNotContain("deadlock", "ERROR");
             }
             try (Subprocess restarted = start(database)) {
                 awaitDeliveries(restarted, database);
