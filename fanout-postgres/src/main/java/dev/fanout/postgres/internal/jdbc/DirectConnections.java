@@ -3,6 +3,7 @@ package dev.fanout.postgres.internal.jdbc;
 
 import com.zaxxer.hikari.HikariDataSource;
 import com.zaxxer.hikari.pool.HikariPool;
+import dev.fanout.StartRefusedException;
 import dev.fanout.internal.store.PoolUsage;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -55,6 +56,7 @@ public final class DirectConnections {
      *
      * @param pool the application's data source, possibly wrapped
      * @param direct an unpooled data source, or null
+     * @throws StartRefusedException if the source would be a pool of HikariCP 6 or older
      */
     public static DirectConnections of(DataSource pool, @Nullable DataSource direct) {
         if (direct != null) {
@@ -70,8 +72,21 @@ public final class DirectConnections {
                             + " give PostgresStore.direct(..) an unpooled DataSource. Without one, {}. pool={}",
                     DEADLOCK_RISK,
                     pool.getClass().getName());
+        } else {
+            requireHikari7();
         }
         return new DirectConnections(null, hikari);
+    }
+
+    /** With an older version, {@link PoolCredentials} would fail each heartbeat, and the node would deliver nothing. */
+    private static void requireHikari7() {
+        try {
+            Class.forName("com.zaxxer.hikari.HikariCredentialsProvider");
+        } catch (ClassNotFoundException older) {
+            throw new StartRefusedException(
+                    "fanout needs HikariCP 7.0 or later, but the application has an older one: upgrade com.zaxxer:HikariCP",
+                    older);
+        }
     }
 
     /** Returns whether there is a source of direct connections. */

@@ -30,7 +30,8 @@ record PoolCredentials(@Nullable String user, @Nullable String password) {
             }
             Credentials credentials = provider == null ? pool.getCredentials() : provider.getCredentials();
             return new PoolCredentials(credentials.getUsername(), credentials.getPassword());
-        } catch (NoSuchMethodException | RuntimeException e) {
+        } catch (Exception e) {
+            // A provider in Kotlin can throw a checked exception.
             throw new SQLException("the pool's credentials could not be obtained: " + e, "08001", e);
         }
     }
