@@ -44,22 +44,6 @@ record TableSet(String schema, List<Table> tables) {
         return join(Table::digest);
     }
 
-    /** Creates the empty copies. Their schema stays in the transaction's search_path, so the caller MUST NOT resolve names again. */
-    void createCopies(StoreContext context, Connection connection) throws SQLException {
-        List<String> definitions;
-        try (NamedStatement call = context.prepare(connection, "copies/list-definitions")) {
-            call.set("copies", schema).setTexts("tables", tables, Table::live);
-            definitions = call.results().all(row -> row.getString(1));
-        }
-        execute(connection, "create schema " + schema);
-        execute(
-                connection,
-                "select set_config('search_path', '" + schema + ", ' || current_setting('search_path'), true)");
-        for (String definition : definitions) {
-            execute(connection, definition);
-        }
-    }
-
     /** Counts in one snapshot. */
     Counts count(Connection connection) throws SQLException {
         String live = join(table -> "(select count(*) from " + table.live() + ")");
@@ -112,15 +96,7 @@ record TableSet(String schema, List<Table> tables) {
         }
     }
 
-    static void dropCopies(Connection connection, String schema) throws SQLException {
-        execute(connection, "drop schema if exists " + schema + " cascade");
-    }
-
-    static void truncate(Connection connection, List<String> identifiers) throws SQLException {
-        execute(connection, "truncate " + String.join(", ", identifiers));
-    }
-
-    private static void execute(Connection connection, String sql) throws SQLException {
+    static void execute(Connection connection, String sql) throws SQLException {
         try (Statement statement = connection.createStatement()) {
             statement.execute(sql);
         }
