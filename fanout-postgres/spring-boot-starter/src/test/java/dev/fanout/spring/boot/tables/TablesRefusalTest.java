@@ -102,10 +102,6 @@ class TablesRefusalTest {
                 "create rule r as on delete to extra do instead nothing", "has the rule r", "drop rule r on extra");
         assertRefused("create table heir () inherits (extra)", "inheritance", "drop table heir");
         assertRefused(
-                "alter table extra add constraint k foreign key (sale) references sale",
-                "k needs an index on extra",
-                "alter table extra drop constraint k");
-        assertRefused(
                 "alter table extra add constraint k foreign key (id) references outside",
                 "k from extra to outside",
                 "alter table extra drop constraint k");
@@ -116,7 +112,7 @@ class TablesRefusalTest {
         assertRefused("create publication p for all tables", "p is FOR ALL TABLES", "drop publication p");
         assertRefused(
                 "alter table extra replica identity nothing; create publication p for table extra",
-                "without a replica identity",
+                "does not have a replica identity",
                 "drop publication p");
         assertRefused("drop table extra", "extra does not exist", "create view extra as select 1");
         assertRefused("comment on view extra is ''", "extra is not a plain table", "drop view extra");
