@@ -147,7 +147,12 @@ sealed class HandlerProjection
 
     @Override
     public Outcome apply(Event event, Connection tx) throws Exception {
-        return SpringDeliveryInterceptor.flushAfter(event, handle(event, tx));
+        try {
+            return SpringDeliveryInterceptor.flushAfter(event, handle(event, tx));
+        } catch (Exception failure) {
+            AmbiguousTables.check(failure, first().name(), tables);
+            throw failure;
+        }
     }
 
     private Outcome handle(Event event, @Nullable Connection tx) throws Exception {

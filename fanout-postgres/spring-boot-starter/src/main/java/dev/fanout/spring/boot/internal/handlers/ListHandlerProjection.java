@@ -60,8 +60,13 @@ final class ListHandlerProjection extends HandlerProjection implements CallGroup
 
     private List<Outcome> handleAll(List<Event> events, @Nullable Connection tx) throws Exception {
         Target first = target(events.getFirst());
-        first.method()
-                .handleAll(first.instance(), events, event -> target(event).method(), tx);
+        try {
+            first.method()
+                    .handleAll(first.instance(), events, event -> target(event).method(), tx);
+        } catch (Exception failure) {
+            AmbiguousTables.check(failure, first.declared().name(), tables());
+            throw failure;
+        }
         if (tx instanceof Flushable buffered) {
             buffered.flush();
         }

@@ -33,7 +33,7 @@ final class TableNames {
     }
 
     /** Omits the schema, because a handler reaches its tables only through the search_path. */
-    private static String inCatalog(String name) {
+    static String inCatalog(String name) {
         Matcher matcher = NAME.matcher(name);
         if (!matcher.matches()) {
             throw new IllegalArgumentException(
