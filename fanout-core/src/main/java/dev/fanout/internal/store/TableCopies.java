@@ -23,13 +23,21 @@ public interface TableCopies {
         boolean enter(Object tx) throws Exception;
     }
 
+    /**
+     * The result of checking tables for a rebuild in place.
+     *
+     * @param refusal why they cannot be emptied
+     * @param rowSecurity whether policies hide rows from the application, so that only TRUNCATE removes them all
+     */
+    record Truncation(Optional<String> refusal, boolean rowSecurity) {}
+
     /** Returns why these tables cannot be copied, or why their rows could not be replaced safely. */
     Optional<String> copyRefusal(List<String> tables);
 
-    /** Returns why these tables cannot be emptied for a rebuild in place. */
-    Optional<String> truncateRefusal(List<String> tables);
+    /** Checks whether these tables can be emptied for a rebuild in place. */
+    Truncation checkTruncation(List<String> tables);
 
-    /** Empties the tables in a transaction. The caller has checked that the names are SQL identifiers. */
+    /** Empties the tables in a transaction, or fails quickly if they are in use. The caller has checked that the names are SQL identifiers. */
     void truncate(Object tx, List<String> tables) throws Exception;
 
     /** Creates or finds the copies of a generation. Returns empty if it serves; it MUST then be activated before it writes. */

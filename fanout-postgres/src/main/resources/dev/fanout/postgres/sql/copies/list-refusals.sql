@@ -1,8 +1,7 @@
--- Lists what a copy would not reproduce, and what could fail or damage the replacement of the rows. That runs after the engine's switch,
--- which cannot be undone.
+-- Lists what a copy would not reproduce, and what could fail or damage the replacement of the rows.
 -- Reads: the catalog · Locks: nothing
 with declared as (select name, pg_catalog.to_regclass(name) as oid from unnest(:tables::text[]) name),
-     live as (select c.oid, c.oid::regclass::text as name, c.relkind, c.relreplident from pg_catalog.pg_class c
+     live as (select c.oid, c.oid::regclass::text as name, c.relkind from pg_catalog.pg_class c
                where c.oid in (select oid from declared))
 select 'the table ' || name || ' does not exist' from declared where oid is null
 union all
@@ -26,13 +25,6 @@ select 'the foreign key ' || k.conname || ' from ' || k.conrelid::regclass::text
   from pg_catalog.pg_constraint k
  where k.contype = 'f' and (k.conrelid in (select oid from live)) <> (k.confrelid in (select oid from live))
 union all
-select 'the foreign key ' || k.conname || ' needs an index on ' || t.name || ', or the switch scans that table for each row of '
-       || k.confrelid::regclass::text
-  from live t join pg_catalog.pg_constraint k on k.conrelid = t.oid
- where k.contype = 'f' and k.confrelid in (select oid from live)
-   and not exists (select from pg_catalog.pg_index i
-                    where i.indrelid = t.oid and i.indisvalid and i.indpred is null and i.indkey[0] = any (k.conkey))
-union all
 select 'the role ' || current_user || ' lacks ' || needed || ' on ' || name
   from live, unnest(array['SELECT', 'INSERT', 'DELETE']) needed where not pg_catalog.has_table_privilege(oid, needed)
 union all
@@ -46,10 +38,3 @@ select 'the role ' || current_user || ' cannot create the schema of the copies: 
 union all
 select 'the publication ' || p.pubname || ' is FOR ALL TABLES, and its subscribers lack the copies'
   from pg_catalog.pg_publication p where p.puballtables
-union all
-select name || ' is published without a replica identity, so its rows cannot be deleted' from live t
- where relreplident <> 'f'
-   and not exists (select from pg_catalog.pg_index i
-                    where i.indrelid = t.oid and (i.indisreplident or (i.indisprimary and relreplident = 'd')))
-   and exists (select from pg_catalog.pg_publication_tables r join pg_catalog.pg_publication p using (pubname)
-                where p.pubdelete and format('%I.%I', r.schemaname, r.tablename) = (pg_catalog.pg_identify_object(1259, t.oid, 0)).identity)

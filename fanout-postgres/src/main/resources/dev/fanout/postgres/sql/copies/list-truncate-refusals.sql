@@ -11,7 +11,8 @@ select 'the table ' || k.conrelid::regclass::text || ' refers to ' || k.confreli
   from pg_catalog.pg_constraint k
  where k.contype = 'f' and k.conparentid = 0 and k.confrelid in (select oid from live) and k.conrelid not in (select oid from live)
 union all
-select 'the role ' || current_user || ' lacks TRUNCATE on ' || name from live where not pg_catalog.has_table_privilege(oid, 'TRUNCATE')
+select format('the role %1$s lacks TRUNCATE on %2$s (`grant truncate on %2$s to %1$I`)', current_user, name)
+  from live where not pg_catalog.has_table_privilege(oid, 'TRUNCATE')
 union all
 select 'the handler may also write to ' || min(c.oid::regclass::text) || ', as with a schema per tenant, but only ' || t.name
        || ' would be emptied'
