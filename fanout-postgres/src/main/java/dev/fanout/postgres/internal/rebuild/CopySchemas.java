@@ -21,9 +21,6 @@ record CopySchemas(StoreContext context, String prefix) {
     /** A row of {@code find-other-owner.sql}. */
     private record OtherOwner(String owner, String login, boolean usable) {}
 
-    /** A row of {@code list-abandoned.sql}. */
-    private record Abandoned(String schema, boolean ofChild) {}
-
     /** Creates the empty copies. Their schema stays in the transaction's search_path, so the caller MUST NOT resolve names again. */
     void create(Connection connection, TableSet set) throws SQLException {
         List<String> definitions = statements(connection, "copies/list-definitions", set);
@@ -62,20 +59,15 @@ record CopySchemas(StoreContext context, String prefix) {
                         + " cannot use it (make every login of the application a member of the tables' owner)");
     }
 
-    /**
-     * Drops the copies of every rebuild that was cancelled, has ended, or no longer exists. Leaves those of other children to a
-     * role that can drop them, so that they do not fail this child's rebuild.
-     */
+    /** Drops the copies of every rebuild that was cancelled, has ended, or no longer exists. */
     void dropAbandoned(Connection connection, String child) throws SQLException {
-        List<Abandoned> unused;
+        List<String> unused;
         try (NamedStatement call = context.prepare(connection, "copies/list-abandoned")) {
             call.set("prefix", prefix).set("child", child);
-            unused = call.results().all(row -> new Abandoned(row.getString(1), row.getBoolean(2)));
+            unused = call.results().all(row -> row.getString(1));
         }
-        for (Abandoned copies : unused) {
-            if (copies.ofChild() || otherOwner(connection, copies.schema()).isEmpty()) {
-                drop(connection, copies.schema());
-            }
+        for (String schema : unused) {
+            drop(connection, schema);
         }
     }
 

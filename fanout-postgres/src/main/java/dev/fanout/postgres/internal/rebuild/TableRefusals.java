@@ -17,7 +17,7 @@ import java.util.Set;
 /** Finds out why a handler's tables cannot be rebuilt. Changes nothing. */
 record TableRefusals(StoreContext context) {
 
-    /** The server checks a foreign key against about 20 million rows a second. */
+    /** The server checks a foreign key against 8 to 30 million deleted rows a second. */
     private static final long MAX_SCANNED_ROWS = 50_000_000;
 
     /** The states with which the server rejects a statement because of a table's definition. */

@@ -141,6 +141,24 @@ class TablesRolesTest {
     }
 
     @Test
+    void tables_of_different_owners_that_refer_to_each_other_are_rebuilt() throws SQLException {
+        execute("""
+                grant @owner, @clerk to @app;
+                alter table sale owner to @clerk;
+                alter table revenue add first_sale text default '1' references sale
+                """);
+        String copies = startRebuildAndStop();
+
+        assertThat(rows("@clerk", "table " + copies + ".sale")).isEqualTo(2);
+        assertThat(rows("@clerk", "table " + copies + ".revenue")).isEqualTo(DENIED);
+        assertThat(rows("@owner", "table " + copies + ".sale")).isEqualTo(DENIED);
+
+        Shop second = start("@two");
+        second.forceSwitch();
+        assertThat(second.total()).isEqualTo(4);
+    }
+
+    @Test
     void the_status_names_the_login_that_must_drop_the_copies_if_the_logins_do_not_own_the_tables() {
         execute("grant select, insert, update, delete on sale, revenue to @app");
         String copies = startRebuildAndStop();
@@ -243,9 +261,8 @@ class TablesRolesTest {
     @Test
     void a_backup_login_dumps_the_database_during_a_rebuild() throws Exception {
         long version = database.number("select current_setting('server_version_num')::int / 10000");
-        String programs =
-                System.getenv().getOrDefault("FANOUT_TEST_POSTGRES_BIN", "/usr/lib/postgresql/" + version + "/bin");
-        Path program = Path.of(programs, "pg_dump");
+        String programs = System.getenv().getOrDefault("FANOUT_TEST_POSTGRES_BIN", "");
+        Path program = Path.of(programs.isEmpty() ? "/usr/lib/postgresql/" + version + "/bin" : programs, "pg_dump");
         assumeTrue(Files.isExecutable(program), "the server's version of pg_dump is not installed");
         execute("""
                 grant @owner to @app;
