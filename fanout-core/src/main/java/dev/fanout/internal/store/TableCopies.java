@@ -3,6 +3,7 @@ package dev.fanout.internal.store;
 
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * Keeps the new generation of a blue/green rebuild in copies of the application's tables. Activation replaces the rows of the
@@ -36,6 +37,15 @@ public interface TableCopies {
 
     /** Checks whether these tables can be emptied for a rebuild in place. */
     Truncation checkTruncation(List<String> tables);
+
+    /**
+     * Returns those tables that have rows, if the history has an event for them. Works before the store is opened. A table whose
+     * rows the role cannot see counts unless it has no pages.
+     *
+     * @param streams the event must have been appended to one of these
+     * @param types the event must have one of these stored types; empty for any
+     */
+    List<String> filledWithHistory(List<String> tables, Set<Integer> streams, Set<String> types);
 
     /** Empties the tables in a transaction, or fails quickly if they are in use. The caller has checked that the names are SQL identifiers. */
     void truncate(Object tx, List<String> tables) throws Exception;

@@ -2,12 +2,20 @@
 package dev.fanout.internal.topology;
 
 import dev.fanout.ChildSpec;
+import dev.fanout.Filter;
+import dev.fanout.StartRefusedException;
 import dev.fanout.internal.runtime.SanitizingLogger;
 import dev.fanout.internal.store.AttachmentEpochs;
+import dev.fanout.internal.store.Attachments;
 import dev.fanout.internal.store.Declaration;
+import dev.fanout.internal.store.Inclusions;
 import dev.fanout.internal.store.Layout;
+import dev.fanout.internal.store.Storage;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /**
  * Starts a new read model from the history, although it declares no start. Unlike {@link ChildSpec#fromHistory()}, this affects
@@ -20,9 +28,17 @@ public final class ImpliedHistory {
 
     private ImpliedHistory() {}
 
-    /** Returns the declaration with the implied starts. The store ignores the start of a child that was attached before. */
+    /**
+     * Returns the declaration with the implied starts. The store ignores the start of a child that was attached before.
+     *
+     * @throws StartRefusedException if the history would be applied to tables that already have rows
+     */
     public static <T> Declaration apply(
-            Declaration declaration, EngineConfig<T> config, ChildRegistry<T> registry, Supplier<Layout> stored) {
+            Declaration declaration,
+            EngineConfig<T> config,
+            ChildRegistry<T> registry,
+            Storage<T> store,
+            Supplier<Layout> stored) {
         if (config.impliedHistory().isEmpty()) {
             return declaration;
         }
@@ -33,10 +49,72 @@ public final class ImpliedHistory {
                                 && !spec.isFromHistory()
                                 && !spec.isFromBeginning()
                                 && layout.attachment(spec.name()).isEmpty())
-                        .map(spec -> start(child, UpstreamChain.to(spec, config, registry, layout), config, layout))
+                        .map(spec -> {
+                            UpstreamChain chain = UpstreamChain.to(spec, config, registry, layout);
+                            refuseFilledTables(spec, roots(chain, config, layout), config, store);
+                            return start(child, chain, config, layout);
+                        })
                         .orElse(child))
                 .toList();
         return new Declaration(declaration.streams(), children, declaration.codec(), declaration.settings());
+    }
+
+    /** Returns the stored streams whose history a new child receives. */
+    private static Set<Integer> roots(UpstreamChain chain, EngineConfig<?> config, Layout layout) {
+        if (!chain.unknown().isEmpty()) {
+            return Set.of();
+        }
+        Set<Integer> roots = new HashSet<>();
+        layout.stream(chain.root()).ifPresent(root -> roots.addAll(Inclusions.roots(root.no(), layout.sources())));
+        config.streams().stream()
+                .filter(stream -> stream.name().equals(chain.root()))
+                .flatMap(stream -> stream.included().stream())
+                .forEach(name -> layout.stream(name).ifPresent(source -> roots.add(source.no())));
+        return roots;
+    }
+
+    /** The rows may be the result of the same events, which a handler that adds up would then count twice. */
+    private static void refuseFilledTables(
+            ChildSpec<?> spec, Set<Integer> roots, EngineConfig<?> config, Storage<?> store) {
+        List<String> tables = ProjectionCapabilities.tables(spec);
+        if (tables.isEmpty() || roots.isEmpty() || !isNew(spec, store)) {
+            return;
+        }
+        List<String> filled =
+                store.tableCopies().orElseThrow().filledWithHistory(tables, roots, storedTypes(spec, config));
+        // MUST ask again: another replica may have attached the child meanwhile, and its backfill has written the rows.
+        if (!filled.isEmpty() && isNew(spec, store)) {
+            throw new StartRefusedException(
+                    "the handler '" + spec.name() + "' is new, so it would apply the stored events to its"
+                            + " tables, but " + filled
+                            + " already have rows, which may count the same events. Nothing was changed."
+                            + " If you have renamed the handler, declare renamedFrom with its former name."
+                            + " If it takes over from other code, such as an @EventListener, deploy it once without tables, so that it keeps"
+                            + " the rows and receives only new events, and then add tables."
+                            + " If the stored events produce all the rows, empty the tables with truncate."
+                            + " Declare fromHistory only if the handler overwrites rows by their key, or the rows are seeds that no event has produced");
+        }
+    }
+
+    /** Returns whether opening the store attaches the child for the first time, under any of its names. */
+    private static boolean isNew(ChildSpec<?> spec, Storage<?> store) {
+        return store.attachments().all().stream()
+                .map(Attachments.Stored::attachment)
+                .flatMap(known -> Stream.concat(Stream.of(known.child()), known.formerNames().stream()))
+                .noneMatch(name -> name.equals(spec.name()) || name.equals(spec.renamedFrom()));
+    }
+
+    /** Returns the types of the child's events before upcasting; empty for any. */
+    private static Set<String> storedTypes(ChildSpec<?> spec, EngineConfig<?> config) {
+        Filter filter = spec.filter();
+        if (filter == null || filter.isAnyType() || !filter.prefixes().isEmpty()) {
+            return Set.of();
+        }
+        Set<String> types = new HashSet<>(filter.types());
+        config.upcasters().renames().stream()
+                .filter(rename -> filter.passesType(rename.getValue()))
+                .forEach(rename -> types.add(rename.getKey()));
+        return types;
     }
 
     private static Declaration.Child start(
