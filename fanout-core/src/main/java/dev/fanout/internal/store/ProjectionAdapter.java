@@ -3,6 +3,7 @@ package dev.fanout.internal.store;
 
 import dev.fanout.Generations;
 import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -46,5 +47,14 @@ public interface ProjectionAdapter {
      */
     default List<String> tables() {
         return List.of();
+    }
+
+    /**
+     * Returns why the application cannot fill copies of its {@link #tables}. A rebuild in place remains possible.
+     *
+     * @return the reason and its remedy; empty by default
+     */
+    default Optional<String> copyRefusal() {
+        return Optional.empty();
     }
 }

@@ -8,6 +8,7 @@ import dev.fanout.TransactionalProjection;
 import dev.fanout.internal.store.ProjectionAdapter;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -47,6 +48,11 @@ public final class ProjectionCapabilities {
     /** Returns the tables that a child declares. Runs no application code. */
     public static List<String> tables(ChildSpec<?> child) {
         return child.transactional() instanceof ProjectionAdapter adapter ? adapter.tables() : List.of();
+    }
+
+    /** Returns why the application cannot fill copies of a child's tables. */
+    public static Optional<String> copyRefusal(ChildSpec<?> child) {
+        return child.transactional() instanceof ProjectionAdapter adapter ? adapter.copyRefusal() : Optional.empty();
     }
 
     /** Returns the generations of a child's store, or null if it has only one. */

@@ -11,6 +11,7 @@ import dev.fanout.spring.boot.FanoutCustomizer;
 import dev.fanout.spring.boot.internal.FanoutProperties;
 import dev.fanout.spring.boot.internal.StatusWarnings;
 import dev.fanout.spring.boot.internal.transaction.HibernateTenancy;
+import dev.fanout.spring.boot.internal.transaction.SpringCacheBypass;
 import jakarta.persistence.EntityManagerFactory;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -128,7 +129,7 @@ public final class DocumentRegistry implements FanoutCustomizer, SmartInitializi
             openAll();
         }
         // Also without a definition, because an audit in shadow mode can have a loader.
-        SpringCacheBypass.install(beans);
+        SpringCacheBypass.install(beans, LoaderCaches.INSTANCE);
         if (HibernateTenancy.PRESENT && hasOwnEngine(beans)) {
             HibernateCacheBypass.install(
                     beans, beans.getBeanProvider(StatusWarnings.class).getIfAvailable(StatusWarnings::new));

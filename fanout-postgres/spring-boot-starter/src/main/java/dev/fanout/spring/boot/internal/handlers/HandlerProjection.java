@@ -10,6 +10,7 @@ import dev.fanout.internal.handler.SeparateCommits;
 import dev.fanout.internal.handler.TypeRouting;
 import dev.fanout.internal.store.ProjectionAdapter;
 import dev.fanout.spring.boot.FanoutHandler;
+import dev.fanout.spring.boot.internal.transaction.HandlerCaches;
 import dev.fanout.spring.boot.internal.transaction.JoiningAttributeSource;
 import dev.fanout.spring.boot.internal.transaction.SpringDeliveryInterceptor;
 import java.sql.Connection;
@@ -17,6 +18,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** Calls the {@link FanoutHandler} methods with one name. It obtains their beans on first use. Thread-safe. */
@@ -56,7 +58,14 @@ sealed class HandlerProjection
         this.erasures = erasures;
         this.managers = managers;
         this.tables = tables;
-        this.generations = tables.isEmpty() ? null : new HandlerTables(first().bean(), first().name(), this, erasures);
+        this.generations =
+                tables.isEmpty() ? null : new HandlerTables(first().bean(), first().name(), this, erasures, caches());
+    }
+
+    private HandlerCaches caches() {
+        return new HandlerCaches(
+                first().bean().factory(),
+                methods.stream().map(method -> method.bean().name()).toList());
     }
 
     private FanoutHandlerMethod first() {
@@ -89,6 +98,11 @@ sealed class HandlerProjection
     @Override
     public List<String> tables() {
         return tables;
+    }
+
+    @Override
+    public Optional<String> copyRefusal() {
+        return generations == null ? Optional.empty() : generations.copyRefusal();
     }
 
     @Override

@@ -14,6 +14,7 @@ final class TableNames {
 
     private static final String IDENTIFIER = "[\\p{L}_][\\p{L}\\p{N}_$]*|\"[^\"\\p{Cntrl}]+\"";
     private static final Pattern NAME = Pattern.compile("(?:(?:" + IDENTIFIER + ")\\.)?(" + IDENTIFIER + ")");
+    private static final Pattern LAST_PART = Pattern.compile("(?:" + IDENTIFIER + ")$");
 
     private TableNames() {}
 
@@ -41,6 +42,12 @@ final class TableNames {
         }
         String table = matcher.group(1);
         return table.startsWith("\"") ? table.substring(1, table.length() - 1) : table.toLowerCase(Locale.ROOT);
+    }
+
+    /** Returns whether a name in SQL, with any catalog or schema, may be one of the parsed names. */
+    static boolean contains(List<String> names, String inSql) {
+        Matcher last = LAST_PART.matcher(inSql);
+        return last.find() && names.stream().map(TableNames::inCatalog).anyMatch(inCatalog(last.group())::equals);
     }
 
     /** Refuses two handlers with the same table, because the rebuild of one would delete the rows of the other. */
