@@ -182,7 +182,9 @@ public final class DefaultRebuilds<T> implements Rebuilds<T> {
 
     @Override
     public boolean cancel(String child) {
-        boolean cancelled = known(child).cancel(child);
+        RebuildRecords rebuilds = known(child);
+        UnreachedParkedEvents.checkMayCancel(engine.store(), child);
+        boolean cancelled = rebuilds.cancel(child);
         engine.changed();
         return cancelled;
     }

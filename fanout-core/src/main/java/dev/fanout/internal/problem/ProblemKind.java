@@ -171,7 +171,7 @@ public enum ProblemKind {
     REBUILD_FAILING(Rule.VARIES, """
             A rebuild fails and retries. It is an error if the reset or backfill is stuck.
             Remedy: Fix the cause, give up the event that it names, or run `fanout rebuild --cancel CHILD`. A
-            [failing reset](rebuild.md#when-the-reset-fails) stops delivery, and cancelling it omits the parked events."""),
+            [failing reset](rebuild.md#when-the-reset-fails) stops delivery, and cannot be cancelled if events were parked."""),
     REBUILD_STALLED(Rule.WARNING, """
             Comparing or dropping a generation has failed or hung for a minute, or the child's delay was shortened
             during a blue/green rebuild.

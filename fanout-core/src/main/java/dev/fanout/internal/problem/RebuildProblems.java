@@ -45,8 +45,9 @@ public final class RebuildProblems {
                 cause,
                 "Fix the cause, or deploy a corrected reset(); the rebuild retries by itself, and delivery resumes."
                         + " Events that were parked are no longer listed: the rebuild delivers them from the history,"
-                        + " with replayed() true unless it repeats side effects. `fanout rebuild --cancel " + child
-                        + "` resumes delivery at once, but " + AFTER_CANCEL + ".");
+                        + " as new events if they have never succeeded. `fanout rebuild --cancel " + child
+                        + "` is refused if it would lose their side effects. Otherwise it resumes delivery at once, but "
+                        + AFTER_CANCEL + ".");
     }
 
     /** Returns whether an operator can force a switch that is blocked for this cause. */

@@ -113,11 +113,19 @@ final class ReplayPhase {
             rebuild();
         } else if (choice == 10) {
             rebuild(Option.BESIDE);
-        } else if (choice == 11 && operator.rebuilds().cancel(CHILD)) {
-            // Starts again at once. A later event of a parked entity would otherwise hide that its earlier ones never
-            // succeeded.
-            record("cancel");
-            rebuild();
+        } else if (choice == 11) {
+            cancel();
+        }
+    }
+
+    private void cancel() {
+        try {
+            if (operator.rebuilds().cancel(CHILD)) {
+                record("cancel");
+                rebuild();
+            }
+        } catch (StartRefusedException parkedEventsAreUnreached) {
+            record("refused cancel");
         }
     }
 

@@ -4,6 +4,7 @@ package dev.fanout.postgres.tests.rebuild;
 import static dev.fanout.postgres.tests.kit.Engines.CHILD;
 import static dev.fanout.postgres.tests.kit.Engines.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dev.fanout.Event;
@@ -12,6 +13,7 @@ import dev.fanout.Generations;
 import dev.fanout.Outcome;
 import dev.fanout.Rebuild;
 import dev.fanout.Rebuilds;
+import dev.fanout.StartRefusedException;
 import dev.fanout.Status.Problem;
 import dev.fanout.TransactionalProjection;
 import dev.fanout.internal.store.Storage;
@@ -93,7 +95,7 @@ class FailingResetTest
         Problem problem = refuseResetWithParkedEvent();
         assertThat(problem.summary()).contains("delivery has stopped");
         assertThat(problem.cause()).contains("foreign key").doesNotContain("socketTimeout");
-        assertThat(problem.remedy()).contains("parked are no longer listed", "from the history", "replayed() true");
+        assertThat(problem.remedy()).contains("parked are no longer listed", "from the history", "as new events");
         awaitRows("1 new");
 
         database.execute("drop table note");
@@ -102,16 +104,36 @@ class FailingResetTest
     }
 
     @Test
-    void cancelling_reports_the_parked_events_as_missing_until_another_rebuild_delivers_them() {
-        assertThat(refuseResetWithParkedEvent().remedy()).contains("--cancel", "lacks any events that were parked");
+    void a_cancel_that_would_lose_a_parked_event_is_refused() {
+        assertThat(refuseResetWithParkedEvent().remedy()).contains("--cancel", "is refused");
+
+        assertThatThrownBy(() -> fanout.rebuilds().cancel(CHILD))
+                .isInstanceOf(StartRefusedException.class)
+                .hasMessageContaining("/a version 2");
+
+        database.execute("drop table note");
+        awaitDone();
+        awaitRows("1 replayed", "2 new", "3 new");
+    }
+
+    @Test
+    void cancelling_resumes_delivery_and_asks_for_another_rebuild() {
+        database.execute("create table note (id integer references applied)");
+        start(database.jdbcUrl());
+        Engines.append(fanout, "a");
+        awaitRows("1 new");
+        fanout.rebuilds().start(CHILD);
+        awaitProblem("rebuild_failing");
+        Engines.append(fanout, "a");
+
         fanout.rebuilds().cancel(CHILD);
-        awaitRows("1 new", "3 new");
+        awaitRows("1 new", "2 new");
         assertThat(awaitProblem("needs_rebuild").cause()).contains("lacks any events that were parked", "twice");
 
         fanout.rebuilds().start(CHILD);
         database.execute("drop table note");
         awaitDone();
-        awaitRows("1 replayed", "2 replayed", "3 replayed");
+        awaitRows("1 replayed", "2 replayed");
         await().atMost(PATIENCE).until(() -> problem("needs_rebuild").isEmpty());
     }
 

@@ -2,6 +2,7 @@
 package dev.fanout.postgres.tests.rebuild;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.fanout.Append;
 import dev.fanout.Appended;
@@ -16,6 +17,7 @@ import dev.fanout.Outcome;
 import dev.fanout.Projection;
 import dev.fanout.Rebuild;
 import dev.fanout.Rebuilds.Option;
+import dev.fanout.StartRefusedException;
 import dev.fanout.TransactionalProjection;
 import dev.fanout.internal.store.Storage;
 import dev.fanout.postgres.tests.kit.Engines;
@@ -24,8 +26,11 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiConsumer;
 import java.util.stream.IntStream;
@@ -170,16 +175,79 @@ abstract class ReplayAppendsContract<T> {
     }
 
     @Test
-    void a_parked_event_still_appends_after_a_cancelled_rebuild() throws Exception {
+    @Tag("core")
+    void a_cancel_before_a_parked_event_is_refused_and_the_event_appends() throws Exception {
         start(true);
         parkTwoMoreEventsOf("o3");
         failing.clear();
         resetFails.set(true);
         fanout.rebuilds().start("billing");
-        fanout.rebuilds().cancel("billing");
+
+        assertThatThrownBy(() -> fanout.rebuilds().cancel("billing"))
+                .isInstanceOf(StartRefusedException.class)
+                .hasMessageContaining("order/o3 version 2");
+        place("o3");
         resetFails.set(false);
 
+        awaitRebuild();
+        assertThat(drainedPayouts()).hasSize(ORDERS + 3);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void a_cancel_is_accepted_once_the_parked_events_are_applied_or_parked_again(boolean failsAgain) throws Exception {
+        start(true);
+        parkTwoMoreEventsOf("o3");
+        // The rebuild reaches these events after the parked ones, and the last one keeps it from ending.
+        place(IntStream.range(0, 1_500).mapToObj(_ -> "late").toArray(String[]::new));
+        assertThat(drainedPayouts()).hasSize(ORDERS + 1_500);
+        if (!failsAgain) {
+            failing.clear();
+        }
+        CountDownLatch reached = new CountDownLatch(1);
+        CompletableFuture<Void> cancelled = new CompletableFuture<>();
+        billing = (order, tx) -> {
+            if (order.version() == 1_500) {
+                reached.countDown();
+                cancelled.join();
+            }
+            fanout.append(tx, invoice(order));
+        };
+        fanout.rebuilds().start("billing");
+        try {
+            assertThat(reached.await(Engines.PATIENCE.toSeconds(), TimeUnit.SECONDS))
+                    .isTrue();
+            assertThat(fanout.rebuilds().cancel("billing")).isTrue();
+        } finally {
+            cancelled.complete(null);
+        }
+
+        place("o3");
+        requeue();
+        drainedPayouts();
         rebuild();
+        assertThat(drainedPayouts()).hasSize(ORDERS + 1_500 + 3);
+    }
+
+    @Test
+    void a_discarded_event_does_not_refuse_a_cancel() throws Exception {
+        start(true);
+        parkTwoMoreEventsOf("o3");
+        fanout.stop(Engines.PATIENCE);
+        fanout.children().discard("billing", EntityRef.of("order", "o3"));
+        fanout.rebuilds().start("billing");
+
+        assertThat(fanout.rebuilds().cancel("billing")).isTrue();
+    }
+
+    @Test
+    void a_parked_event_does_not_refuse_the_cancel_of_a_rebuild_beside() throws Exception {
+        start(true);
+        parkTwoMoreEventsOf("o3");
+        fanout.rebuilds().start("billing", Option.BESIDE);
+
+        assertThat(fanout.rebuilds().cancel("billing")).isTrue();
+        requeue();
 
         assertThat(drainedPayouts()).hasSize(ORDERS + 2);
     }
