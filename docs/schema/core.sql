@@ -332,29 +332,35 @@ create type fanout.appended as (
 -- table rebuild (V4)
 -- A rebuild of a child: the newest one of each is kept as its report. Updated a few times in all.
 create table fanout.rebuild (
-    no               integer not null generated always as identity,
-    child            text not null,
-    attachment       integer not null, -- the attachment that it fills
-    generation       integer not null, -- the copy that it fills, or, once it is DROPPING, the one to drop
-    copies           integer not null, -- the highest number that a copy of the child's store ever had: each is used once
-    form             text not null, -- IN_PLACE, BESIDE or DRILL
-    state            text not null, -- EMPTYING, FILLING, COMPARING, DROPPING, DONE or CANCELLED
-    effects          boolean not null, -- deliver as if events were new
-    cancelled        boolean not null default false,
-    last_entity      bigint not null, -- the highest number that there was: all events of later entities are the cursor's
-    events           bigint not null, -- how many there were
-    cause            text, -- why it does not get on, or what a drill has found
-    began_at         timestamp with time zone not null default clock_timestamp(),
-    ended_at         timestamp with time zone,
-    discarded        boolean not null default false,
-    forced           boolean not null default false,
-    tables           text[],
-    tables_digest    text,
-    live_rows        bigint[],
-    copy_rows        bigint[],
-    first_counted_at timestamp with time zone,
-    last_counted_at  timestamp with time zone,
-    activated        boolean not null default false,
+    no                 integer not null generated always as identity,
+    child              text not null,
+    attachment         integer not null, -- the attachment that it fills
+    generation         integer not null, -- the copy that it fills, or, once it is DROPPING, the one to drop
+    copies             integer not null, -- the highest number that a copy of the child's store ever had: each is used once
+    form               text not null, -- IN_PLACE, BESIDE or DRILL
+    state              text not null, -- EMPTYING, FILLING, COMPARING, DROPPING, DONE or CANCELLED
+    effects            boolean not null, -- deliver as if events were new
+    cancelled          boolean not null default false,
+    last_entity        bigint not null, -- the highest number that there was: all events of later entities are the cursor's
+    events             bigint not null, -- how many there were
+    cause              text, -- why it does not get on, or what a drill has found
+    began_at           timestamp with time zone not null default clock_timestamp(),
+    ended_at           timestamp with time zone,
+    discarded          boolean not null default false,
+    forced             boolean not null default false,
+    tables             text[],
+    tables_digest      text,
+    live_rows          bigint[],
+    copy_rows          bigint[],
+    first_counted_at   timestamp with time zone,
+    last_counted_at    timestamp with time zone,
+    activated          boolean not null default false,
+    previous_live_rows bigint[],
+    accepts_fewer_rows boolean not null default false,
+    switch_attempts    integer not null default 0,
+    next_switch_at     timestamp with time zone,
+    blocked_by         text,
+    activation_pending boolean not null default false,
     PRIMARY KEY (no),
     UNIQUE (child)
 );

@@ -56,7 +56,14 @@ public interface Rebuilds<T> {
          *
          * @since 0.13.0
          */
-        IN_PLACE
+        IN_PLACE,
+        /**
+         * Lets the copies of a handler's tables replace more rows than they have; see {@link Rebuilds#acceptFewerRows}. It has no
+         * effect on any other rebuild.
+         *
+         * @since 0.14.0
+         */
+        ACCEPT_FEWER_ROWS
     }
 
     /**
@@ -137,8 +144,8 @@ public interface Rebuilds<T> {
 
     /**
      * Lets the running blue/green rebuild switch although its new generation lacks events that the serving one has
-     * applied, or the copy of a handler's table has under half of the live rows. Without this call, such a rebuild stays in {@link Rebuild.State#FILLING}, {@link Rebuild#cause()} says
-     * why, and the status shows the warning {@code switch_blocked}.
+     * applied. Without this call, such a rebuild stays in {@link Rebuild.State#FILLING}, {@link Rebuild#cause()} says
+     * why, and the status shows the warning {@code switch_blocked}. It also {@linkplain #acceptFewerRows accepts fewer rows}.
      *
      * <p>The switch still waits for the backfill to end, and then drops the serving generation. Parked entities stay
      * parked. If events were discarded or lost, the child needs another rebuild, except for those given up with
@@ -148,6 +155,17 @@ public interface Rebuilds<T> {
      * @return false if no blue/green rebuild of the child is waiting to switch
      */
     boolean forceSwitch(String child);
+
+    /**
+     * Lets the running rebuild of a handler's tables switch although a copy has fewer rows than its table. The switch deletes the
+     * rows that no event produces, such as those from before the table's first event. Without this call, it waits, and {@link
+     * Rebuild#tables()} has the numbers. Unlike {@link #forceSwitch}, this accepts no parked, discarded or lost event.
+     *
+     * @param child the child's name
+     * @return false if no blue/green rebuild of the child has yet to switch, or if the store keeps no copies of tables
+     * @since 0.14.0
+     */
+    boolean acceptFewerRows(String child);
 
     /**
      * Appends one event for each row of a table that predates fanout, so that an existing service can adopt it. Each

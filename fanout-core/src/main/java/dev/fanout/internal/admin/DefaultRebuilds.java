@@ -29,6 +29,7 @@ import dev.fanout.internal.store.Storage;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.Collection;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -75,6 +76,9 @@ public final class DefaultRebuilds<T> implements Rebuilds<T> {
         store.rebuilds().begin(planner.order(child, how));
         planner.permitTakeover(child, how);
         planner.expectOrder(child);
+        if (how.contains(Option.ACCEPT_FEWER_ROWS)) {
+            acceptFewerRows(child);
+        }
         engine.changed();
         return store.rebuilds().latest(child).orElseThrow();
     }
@@ -86,7 +90,9 @@ public final class DefaultRebuilds<T> implements Rebuilds<T> {
 
     @Override
     public Rebuild request(String child, Duration timeout, Option... options) {
-        Set<Option> how = optionSet(options);
+        Set<Option> how = new HashSet<>(optionSet(options));
+        // Not in the request, because a node of release 0.13 cannot read one with an unknown option.
+        boolean acceptsFewerRows = how.remove(Option.ACCEPT_FEWER_ROWS);
         if (Objects.requireNonNull(timeout, "timeout").compareTo(Duration.ZERO) <= 0
                 || timeout.compareTo(LONGEST_REQUEST) > 0) {
             throw new IllegalArgumentException(
@@ -104,6 +110,9 @@ public final class DefaultRebuilds<T> implements Rebuilds<T> {
                 .refusal();
         if (refusal.isPresent()) {
             throw new StartRefusedException(refusal.get());
+        }
+        if (acceptsFewerRows) {
+            acceptFewerRows(child);
         }
         engine.changed();
         return rebuilds.latest(child).orElseThrow();
@@ -192,6 +201,15 @@ public final class DefaultRebuilds<T> implements Rebuilds<T> {
     @Override
     public boolean forceSwitch(String child) {
         return known(child).forceSwitch(child);
+    }
+
+    @Override
+    public boolean acceptFewerRows(String child) {
+        known(child);
+        return engine.store()
+                .tableCopies()
+                .map(copies -> copies.acceptFewerRows(child))
+                .orElse(false);
     }
 
     @Override

@@ -184,7 +184,7 @@ public enum ProblemKind {
             If events were pruned, [import your current rows](../recipes/add-a-read-model.md#if-the-history-is-pruned) instead, and
             run `fanout resolve rebuild_incomplete CHILD`. If no release needs the events, even after a rollback, only resolve it."""),
     SWITCH_BLOCKED(Rule.WARNING, """
-            The old generation keeps serving, because a blue/green switch would lose events or their effects.
+            The old generation keeps serving, because a blue/green switch would lose events, their effects or rows, or has failed.
             Remedy: [Requeue, cancel or force the switch](rebuild.md#when-the-switch-is-blocked)."""),
     DEAD_QUEUE_ITEMS(Rule.ERROR, """
             Items are dead because their handler failed, or are requeued and have not succeeded yet. In a FIFO queue, an

@@ -6,6 +6,7 @@ import dev.fanout.internal.store.Layout.Attachment;
 import dev.fanout.internal.store.Layout.Rebuilding;
 import dev.fanout.internal.store.StoredCauses;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Describes the problems that a store derives from its attachments and rebuilds. They are derived, not reported, so that
@@ -19,6 +20,12 @@ public final class RebuildProblems {
     /** The damage of cancelling a rebuild in place, even before its reset: the start has discarded the child's progress. */
     public static final String AFTER_CANCEL = "until another rebuild ends, the store lacks any events that were parked,"
             + " and may hold recent events twice";
+
+    /** Why an attempt to switch a handler's tables was rolled back. The names are stored. */
+    public enum Blocker {
+        FAILURE,
+        FEWER_ROWS
+    }
 
     private RebuildProblems() {}
 
@@ -55,16 +62,37 @@ public final class RebuildProblems {
         return !cause.startsWith(WRONG_GENERATION);
     }
 
+    /** Returns whether a problem is a switch that waits only for an operator to accept fewer rows. */
+    public static boolean lacksRows(Problem problem) {
+        return problem.equals(switchBlocked(problem.subject(), problem.cause(), Blocker.FEWER_ROWS));
+    }
+
+    /** Returns whether a problem is a failed switch, which fanout tries again by itself. */
+    public static boolean isRetried(Problem problem) {
+        return problem.equals(switchBlocked(problem.subject(), problem.cause(), Blocker.FAILURE));
+    }
+
     /** Returns the problem of a blue/green rebuild that does not switch. */
-    public static Problem switchBlocked(String child, String cause) {
-        return ProblemKind.SWITCH_BLOCKED.problem(
-                child,
-                cause,
+    public static Problem switchBlocked(String child, String cause, @Nullable Blocker blocker) {
+        return ProblemKind.SWITCH_BLOCKED.problem(child, cause, switchRemedy(child, cause, blocker));
+    }
+
+    private static String switchRemedy(String child, String cause, @Nullable Blocker blocker) {
+        String cancel = "`fanout rebuild --cancel " + child + "`";
+        return switch (blocker) {
+            case FAILURE ->
+                "Nothing has changed, and the handler continues. Remove the cause; fanout tries again within a minute. To give up, run "
+                        + cancel + ".";
+            case FEWER_ROWS ->
+                "Nothing has changed. If fewer rows are right, run `fanout rebuild --accept-fewer-rows " + child
+                        + "`. Otherwise run " + cancel + ".";
+            case null ->
                 !isForcible(cause)
-                        ? "Let a running deploy finish. If this remains, run `fanout rebuild --cancel " + child
-                                + "`, and start the rebuild again."
-                        : "Fix the cause and requeue any parked entities, cancel the rebuild with `fanout rebuild --cancel "
-                                + child + "`, or force the switch with `fanout rebuild --force-switch " + child + "`.");
+                        ? "Let a running deploy finish. If this remains, run " + cancel
+                                + ", and start the rebuild again."
+                        : "Fix the cause and requeue any parked entities, cancel the rebuild with " + cancel
+                                + ", or force the switch with `fanout rebuild --force-switch " + child + "`.";
+        };
     }
 
     /**

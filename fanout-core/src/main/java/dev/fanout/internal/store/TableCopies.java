@@ -6,9 +6,9 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Keeps the new generation of a blue/green rebuild in copies of the application's tables. Activation replaces the rows of the
- * live tables, so every generation that serves writes to those. {@link RebuildRecords#proceed} does not switch to copies that could not
- * replace them. Any node may call any method at any time, and repeat it.
+ * Keeps the new generation of a blue/green rebuild in copies of the application's tables. {@link RebuildRecords#proceed} replaces
+ * the rows of the live tables in the transaction that switches, so every generation that serves writes to those.
+ * Any node may call any method at any time, and repeat it.
  */
 public interface TableCopies {
 
@@ -53,8 +53,15 @@ public interface TableCopies {
     /** Creates or finds the copies of a generation. Returns empty if it serves; it MUST then be activated before it writes. */
     Optional<Copy> open(String child, int generation, List<String> tables);
 
-    /** Replaces the live rows once the generation serves. Returns false if this call has replaced none. */
+    /**
+     * Makes sure that the live tables have the rows of a generation that serves. A node of release 0.13 switches without replacing them.
+     *
+     * @return true for the first call that finds them replaced
+     */
     boolean replaceRows(String child, int generation);
+
+    /** Lets a rebuild switch to copies with fewer rows than their tables. Returns false unless a blue/green rebuild has yet to switch. */
+    boolean acceptFewerRows(String child);
 
     /** Drops all copies that are no longer needed. Returns the child to generation 0 if its rows were replaced. */
     void drop(String child);

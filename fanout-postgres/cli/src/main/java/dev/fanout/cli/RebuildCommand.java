@@ -23,6 +23,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -82,6 +83,12 @@ final class RebuildCommand implements Action {
     boolean forceSwitch;
 
     @Option(
+            names = "--accept-fewer-rows",
+            description =
+                    "Let the copies of a handler's tables replace more rows than they have, in the running rebuild or a new one.")
+    boolean acceptFewerRows;
+
+    @Option(
             names = "--start-timeout",
             paramLabel = "DURATION",
             description = "How long a node has to start it. Default: 15s.")
@@ -105,6 +112,11 @@ final class RebuildCommand implements Action {
                     "the options do not fit together",
                     "Give at most one of --beside, --in-place, --drill, --follow, --cancel and --force-switch.");
         }
+        if (acceptFewerRows && (inPlace || drill || cancel || forceSwitch)) {
+            throw CommandFailure.usage(
+                    "the options do not fit together",
+                    "Give --accept-fewer-rows without --in-place, --drill, --cancel and --force-switch.");
+        }
         session.requireAttached(child);
         Rebuilds<?> rebuilds = session.fanout().rebuilds();
         if (cancel) {
@@ -113,7 +125,8 @@ final class RebuildCommand implements Action {
         if (forceSwitch) {
             return forceSwitch(session, rebuilds);
         }
-        Rebuild rebuild = follow
+        boolean accepted = acceptFewerRows && acceptInRunningRebuild(session, rebuilds);
+        Rebuild rebuild = follow || accepted
                 ? rebuilds.latest(child)
                         .orElseThrow(() -> new CommandFailure(
                                 Exit.FAILED,
@@ -123,11 +136,45 @@ final class RebuildCommand implements Action {
         if (!wait.skip && !rebuild.state().isOver()) {
             session.output().note("Ctrl-C stops only this display. The rebuild continues.");
             rebuild = await(session, rebuilds, rebuild);
+            if (agreesToFewerRows(session, rebuild) && rebuilds.acceptFewerRows(child)) {
+                rebuild = await(session, rebuilds, rebuild);
+            }
         }
         return report(session, rebuild);
     }
 
-    /** Returns early if the switch is blocked, because only an operator can end that. A follower keeps waiting. */
+    /** Returns false if no blue/green rebuild has yet to switch. */
+    private boolean acceptInRunningRebuild(Session session, Rebuilds<?> rebuilds) {
+        Optional<Rebuild> running = rebuilds.latest(child)
+                .filter(last -> last.form() == Rebuild.Form.BESIDE && last.state() == Rebuild.State.FILLING);
+        if (running.isPresent()) {
+            confirmation.require(session, rowLoss(running.get().tables()));
+            rebuilds.acceptFewerRows(child);
+        }
+        return running.isPresent();
+    }
+
+    /** Asks if the switch waits only for that. {@code --yes} does not answer, because it was given before the numbers were known. */
+    private boolean agreesToFewerRows(Session session, Rebuild rebuild) {
+        if (confirmation.yes
+                || !session.output().canAsk()
+                || obstacle(session, rebuild).filter(RebuildProblems::lacksRows).isEmpty()) {
+            return false;
+        }
+        session.output()
+                .note("A copy has fewer rows than its table. The switch will " + rowLoss(rebuild.tables()) + ".");
+        return session.output().ask("Switch anyway? [y/N] ").matches("(?i)y|yes");
+    }
+
+    private String rowLoss(List<Rebuild.Table> tables) {
+        return "replace all rows in the tables of " + child
+                + " by those of their copies, and lose any that the copies lack"
+                + (tables.isEmpty()
+                        ? ""
+                        : tables.stream().map(Rebuild.Table::toString).collect(Collectors.joining("; ", " (", ")")));
+    }
+
+    /** Returns early if the switch is blocked, and only an operator can end that. A follower keeps waiting. */
     private Rebuild await(Session session, Rebuilds<?> rebuilds, Rebuild started) {
         Consumer<? super Progress> progressBar = session.output().progressBar();
         Set<String> noted = new HashSet<>();
@@ -141,7 +188,7 @@ final class RebuildCommand implements Action {
                         }
                         nextStatus.set(System.nanoTime() + STATUS_INTERVAL.toNanos());
                         now.flatMap(rebuild -> obstacle(session, rebuild)).ifPresent(problem -> {
-                            if (blocksSwitch(problem) && !follow) {
+                            if (blocksSwitch(problem) && !follow && !RebuildProblems.isRetried(problem)) {
                                 throw new SwitchBlocked();
                             }
                             if (noted.add(problem.kind() + problem.summary())) {
@@ -250,6 +297,10 @@ final class RebuildCommand implements Action {
             options.add(Rebuilds.Option.INCOMPLETE);
             effects.add("rebuild " + child + " without any events that were pruned");
         }
+        if (acceptFewerRows && !tables.isEmpty()) {
+            options.add(Rebuilds.Option.ACCEPT_FEWER_ROWS);
+            effects.add("switch even if a copy has fewer rows than its table");
+        }
         if (force) {
             options.add(Rebuilds.Option.FORCE);
             effects.add("take over and empty the store of " + child + " even if another database writes to it");
@@ -295,21 +346,18 @@ final class RebuildCommand implements Action {
     }
 
     private Exit forceSwitch(Session session, Rebuilds<?> rebuilds) {
-        List<String> counts = rebuilds
+        List<Rebuild.Table> counts = rebuilds
                 .latest(child)
                 .filter(rebuild -> !rebuild.state().isOver())
                 .stream()
                 .flatMap(rebuild -> rebuild.tables().stream())
-                .map(Rebuild.Table::toString)
                 .toList();
         confirmation.require(
                 session,
                 counts.isEmpty()
                         ? "switch " + child
                                 + " to its new generation even if that lacks entities or rows, and drop the current one"
-                        : "replace all rows in the tables of " + child
-                                + " by those of their copies, and lose any that the" + " copies lack ("
-                                + String.join("; ", counts) + ")");
+                        : rowLoss(counts));
         boolean changed = rebuilds.forceSwitch(child);
         session.output()
                 .result(
@@ -347,8 +395,14 @@ final class RebuildCommand implements Action {
                     .filter(generation ->
                             rebuild.parked() > 0 && generation.name().startsWith(child + "@"))
                     .forEach(generation -> lines.add("  next:  " + session.command("parked list", generation.name())));
+            boolean lacksRows = RebuildProblems.lacksRows(blocker.get());
+            if (lacksRows) {
+                lines.add("  next:  " + session.command("rebuild --accept-fewer-rows", child));
+            } else if (!RebuildProblems.isForcible(blocker.get().cause())) {
+                lines.add("  next:  " + blocker.get().remedy());
+            }
             lines.add("  or:    " + session.command("rebuild --cancel", child));
-            if (RebuildProblems.isForcible(blocker.get().cause())) {
+            if (!lacksRows && RebuildProblems.isForcible(blocker.get().cause())) {
                 lines.add("  or:    " + session.command("rebuild --force-switch", child));
             }
         } else if (obstacle.isPresent()) {

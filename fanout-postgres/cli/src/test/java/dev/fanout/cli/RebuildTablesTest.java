@@ -43,7 +43,7 @@ class RebuildTablesTest {
                 .doesNotContain("empty");
         assertThat(application.fanout.rebuilds().latest("revenue")).isEmpty();
 
-        Run rebuilt = run("rebuild", "revenue", "--yes").exits(0);
+        Run rebuilt = run("rebuild", "revenue", "--yes", "--accept-fewer-rows").exits(0);
         assertThat(rebuilt.out()).contains("table sale had 3 rows, and the rebuild gave it 2");
         assertThat(rebuilt.err()).contains("revenue has switched to the rebuilt data");
         assertThat(rebuilt.err().strip().lines().toList()).last().asString().contains("has ended");
@@ -59,7 +59,8 @@ class RebuildTablesTest {
 
         Run blocked = run("rebuild", "revenue", "--yes");
         assertThat(blocked.exit()).isNotZero();
-        assertThat(blocked.out()).contains("table sale has 10 live rows and 2 in its copy", "rebuild --force-switch");
+        assertThat(blocked.out())
+                .contains("table sale has 10 live rows and 2 in its copy", "rebuild --accept-fewer-rows");
         assertThat(run("rebuild", "revenue", "--force-switch")
                         .exits(Exit.NOT_CONFIRMED.code())
                         .err())
@@ -68,6 +69,38 @@ class RebuildTablesTest {
 
         run("rebuild", "revenue", "--force-switch", "--yes").exits(0);
         run("rebuild", "revenue", "--follow").exits(0);
+        assertThat(database.column(IDS)).containsExactly("1", "2");
+    }
+
+    @Test
+    void the_command_asks_before_it_loses_rows() {
+        database.execute("insert into sale values ('by hand')");
+
+        Run declined = Run.answering("y\nn\n", Run.environment(database), "rebuild", "revenue");
+        assertThat(declined.exit()).isNotZero();
+        assertThat(declined.err()).contains("sale has 3 live rows and 2 in its copy", "Switch anyway?");
+        assertThat(Run.answering("y\n", Run.environment(database), "rebuild", "revenue", "--yes")
+                        .err())
+                .doesNotContain("Switch anyway?");
+        assertThat(database.column(IDS)).hasSize(3);
+
+        Run.answering("y\ny\n", Run.environment(database), "rebuild", "revenue").exits(0);
+        assertThat(database.column(IDS)).containsExactly("1", "2");
+    }
+
+    @Test
+    void a_script_accepts_fewer_rows_in_the_running_rebuild() {
+        database.execute("insert into sale values ('by hand')");
+        assertThat(run("rebuild", "revenue", "--yes").exit()).isNotZero();
+
+        run("rebuild", "revenue", "--accept-fewer-rows", "--cancel").exits(Exit.USAGE.code());
+        assertThat(run("rebuild", "revenue", "--accept-fewer-rows")
+                        .exits(Exit.NOT_CONFIRMED.code())
+                        .err())
+                .contains("sale has 3 live rows and 2 in its copy");
+        assertThat(database.column(IDS)).hasSize(3);
+
+        run("rebuild", "revenue", "--accept-fewer-rows", "--yes").exits(0);
         assertThat(database.column(IDS)).containsExactly("1", "2");
     }
 

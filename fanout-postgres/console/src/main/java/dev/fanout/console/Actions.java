@@ -51,6 +51,7 @@ final class Actions {
             case "rebuild" -> rebuild();
             case "cancel-rebuild" -> cancelRebuild();
             case "force-switch" -> forceSwitch();
+            case "accept-fewer-rows" -> acceptFewerRows();
             case "requeue-dead", "discard-dead" -> new DeadItemActions(name, exchange, child()).parse();
             case "requeue-parked", "pause-instance", "resume-instance", "retry-instance" ->
                 new QueueActions(name, exchange, child()).parse();
@@ -129,6 +130,9 @@ final class Actions {
         if (exchange.optional("incomplete").equals("yes")) {
             options.add(Rebuilds.Option.INCOMPLETE);
         }
+        if (exchange.optional("fewer-rows").equals("yes")) {
+            options.add(Rebuilds.Option.ACCEPT_FEWER_ROWS);
+        }
         if (exchange.optional("force").equals("yes")) {
             options.add(Rebuilds.Option.FORCE);
         }
@@ -167,6 +171,7 @@ final class Actions {
                 case SIDE_EFFECTS -> "Repeat side effects";
                 case INCOMPLETE -> "Accept pruned history";
                 case FORCE -> "Force";
+                case ACCEPT_FEWER_ROWS -> "Accept fewer rows";
             };
             text = text.replaceAll("(?<= )" + option.name() + "\\b", '"' + label + '"');
         }
@@ -187,9 +192,8 @@ final class Actions {
                 () -> count(exchange.fanout().rebuilds().cancel(child)));
     }
 
-    private Action forceSwitch() {
-        String child = child();
-        String counts = exchange
+    private String rowCounts(String child) {
+        return exchange
                 .fanout()
                 .rebuilds()
                 .latest(child)
@@ -198,6 +202,25 @@ final class Actions {
                 .flatMap(rebuild -> rebuild.tables().stream())
                 .map(Rebuild.Table::toString)
                 .collect(Collectors.joining("\n"));
+    }
+
+    private Action acceptFewerRows() {
+        String child = child();
+        Page confirmation = confirmation(
+                "Accept fewer rows for " + child + "?",
+                "The rows of the copies replace all live rows, and any that the copies lack are lost. This cannot be undone.",
+                "Accept fewer rows");
+        confirmation.model().with("example", rowCounts(child));
+        return onChild(
+                "",
+                confirmation,
+                Result.FORCED,
+                () -> count(exchange.fanout().rebuilds().acceptFewerRows(child)));
+    }
+
+    private Action forceSwitch() {
+        String child = child();
+        String counts = rowCounts(child);
         Page confirmation = confirmation(
                 "Force the switch of " + child + "?",
                 (counts.isEmpty()

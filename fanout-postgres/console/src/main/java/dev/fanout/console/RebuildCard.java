@@ -22,10 +22,11 @@ final class RebuildCard {
         String declared = ChildSummary.declaredName(child.name());
         Optional<Rebuild> latest = handler ? exchange.fanout().rebuilds().latest(declared) : Optional.empty();
         Optional<Rebuild> running = latest.filter(rebuild -> !rebuild.state().isOver());
-        boolean blocked = snapshot.status().problems().stream()
-                .anyMatch(problem -> problem.kind().equals("switch_blocked")
+        Optional<Status.Problem> blocked = snapshot.status().problems().stream()
+                .filter(problem -> problem.kind().equals("switch_blocked")
                         && problem.subject().equals(declared)
-                        && RebuildProblems.isForcible(problem.cause()));
+                        && RebuildProblems.isForcible(problem.cause()))
+                .findAny();
         Model button = null;
         if (running.isEmpty() && exchange.isRunning(declared)) {
             button = button(exchange, child, "Rebuild…", "rebuild");
@@ -38,7 +39,11 @@ final class RebuildCard {
                 .with("applied", applied(child, running))
                 .with("rawApplied", Long.toString(applied(child, running)))
                 .with("rebuildButton", button)
-                .with("forceButton", blocked ? button(exchange, child, "Force switch…", "force-switch") : null)
+                .with(
+                        "forceButton",
+                        blocked.map(problem -> RebuildProblems.lacksRows(problem)
+                                ? button(exchange, child, "Accept fewer rows…", "accept-fewer-rows")
+                                : button(exchange, child, "Force switch…", "force-switch")))
                 .with("stopped", running.isEmpty() && !exchange.isRunning(declared))
                 .with("paused", child.is(Children.State.PAUSED));
     }

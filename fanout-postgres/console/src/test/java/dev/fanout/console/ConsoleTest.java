@@ -224,6 +224,7 @@ class ConsoleTest {
                 "rebuild",
                 "cancel-rebuild",
                 "force-switch",
+                "accept-fewer-rows",
                 "requeue-dead",
                 "discard-dead",
                 "retry",

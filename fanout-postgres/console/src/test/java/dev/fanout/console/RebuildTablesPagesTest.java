@@ -43,21 +43,29 @@ class RebuildTablesPagesTest {
     }
 
     @Test
-    void the_default_fills_a_copy_and_a_forced_switch_shows_both_counts() {
+    void the_default_fills_a_copy_and_accepting_fewer_rows_shows_both_counts() {
         Browser.Reply question = browser.submit(browser.get(PAGE), "/rebuild");
         assertThat(question.html())
                 .contains("value=\"blue-green\" checked", "Fills a copy of sale", "Empties sale first")
                 .doesNotContain("value=\"in-place\" checked", "Drill");
         browser.follow(browser.submit(question, "/rebuild", "confirmed", "yes"));
 
-        awaitPage("Force switch");
+        awaitPage("Accept fewer rows");
         assertThat(browser.page(PAGE)).contains("Rows of <code>sale</code>: 10 live, 2 in the copy");
-        Browser.Reply force = browser.submit(browser.get(PAGE), "/force-switch");
+        Browser.Reply force = browser.submit(browser.get(PAGE), "/accept-fewer-rows");
         assertThat(force.html()).contains("are lost", "sale has 10 live rows and 2 in its copy");
-        browser.follow(browser.submit(force, "/force-switch", "confirmed", "yes"));
+        browser.follow(browser.submit(force, "/accept-fewer-rows", "confirmed", "yes"));
 
         awaitPage("10 before, 2 in the rebuilt table");
         assertThat(database.number("select count(*) from sale")).isEqualTo(2);
+    }
+
+    @Test
+    void fewer_rows_can_be_accepted_at_the_start() {
+        Browser.Reply question = browser.submit(browser.get(PAGE), "/rebuild");
+        browser.follow(browser.submit(question, "/rebuild", "confirmed", "yes", "fewer-rows", "yes"));
+
+        awaitPage("10 before, 2 in the rebuilt table");
     }
 
     @Test

@@ -171,7 +171,7 @@ final class RebuildTable {
         }
         runs.forEach((child, run) -> run.cause()
                 .filter(cause -> run.awaitsSwitch())
-                .ifPresent(cause -> problems.add(RebuildProblems.switchBlocked(child, cause))));
+                .ifPresent(cause -> problems.add(RebuildProblems.switchBlocked(child, cause, null))));
         return problems;
     }
 

@@ -111,9 +111,13 @@ public final class PostgresLagStore implements Lag {
 
     private static Status.Problem rebuildProblem(ResultSet row) throws SQLException {
         String cause = row.getString("cause");
+        String blocker = row.getString("blocked_by");
         return cause == null
                 ? RebuildProblems.storeEmptied(row.getString("child"))
-                : RebuildProblems.switchBlocked(row.getString("child"), cause);
+                : RebuildProblems.switchBlocked(
+                        row.getString("child"),
+                        cause,
+                        blocker == null ? null : RebuildProblems.Blocker.valueOf(blocker));
     }
 
     private static Status.Problem timerProblem(ResultSet row) throws SQLException {

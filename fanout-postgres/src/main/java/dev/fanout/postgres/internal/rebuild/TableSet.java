@@ -7,6 +7,7 @@ import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.function.Function;
@@ -52,21 +53,35 @@ record TableSet(String schema, List<Table> tables) {
         return new Counts(all.subList(0, tables.size()), all.subList(tables.size(), all.size()));
     }
 
-    /** Keeps writers and migrations out, but no plain reader. */
-    void lock(Connection connection) throws SQLException {
-        if (!tables.isEmpty()) {
-            execute(connection, "lock table " + join(Table::live) + " in exclusive mode");
+    List<String> liveNames() {
+        return tables.stream().map(Table::live).toList();
+    }
+
+    List<String> copyNames() {
+        return tables.stream().map(this::copy).toList();
+    }
+
+    /** Sets the lock timeout until the transaction ends, and locks tables in the given order. */
+    static void lock(Connection connection, List<String> names, String mode, Duration timeout) throws SQLException {
+        execute(connection, "set local lock_timeout = " + timeout.toMillis());
+        if (!names.isEmpty()) {
+            execute(connection, "lock table " + String.join(", ", names) + " in " + mode + " mode");
         }
     }
 
     /** Deletes instead of truncating, which would block readers and show older snapshots an empty table. */
-    Counts replaceRows(Connection connection) throws SQLException {
-        List<Long> deleted = changeAll(connection, table -> "delete from " + table.live());
+    List<Long> deleteLiveRows(Connection connection) throws SQLException {
+        return changeAll(connection, table -> "delete from " + table.live());
+    }
+
+    /** Also checks the deferred constraints, which would otherwise delay the commit while it holds the stream's lock. */
+    List<Long> insertCopiedRows(Connection connection) throws SQLException {
         List<Long> inserted = changeAll(
                 connection,
                 table -> "insert into %1$s (%2$s) overriding system value select %2$s from %3$s"
                         .formatted(table.live(), table.columns(), copy(table)));
-        return new Counts(deleted, inserted);
+        execute(connection, "set constraints all immediate");
+        return inserted;
     }
 
     /** Uses one statement, at whose end the foreign keys are checked. So the tables need no order, and may form a cycle. */

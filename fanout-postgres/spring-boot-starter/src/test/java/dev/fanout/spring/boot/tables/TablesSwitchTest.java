@@ -9,6 +9,7 @@ import dev.fanout.Rebuild;
 import dev.fanout.Rebuild.State;
 import dev.fanout.Rebuilds.Option;
 import dev.fanout.Status.Problem;
+import dev.fanout.fixture.SwitchFaults;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
 import java.sql.Connection;
@@ -42,8 +43,7 @@ class TablesSwitchTest {
     }
 
     @Test
-    @Tag("core")
-    void a_copy_with_under_half_of_the_rows_blocks_the_switch_until_it_is_forced() {
+    void a_copy_with_fewer_rows_blocks_the_switch_until_it_is_forced() {
         shop.start().sell(5);
         database.execute("insert into sale select 'manual-' || n, 0 from generate_series(1, 6) n");
         shop.model.price = 2;
@@ -59,11 +59,11 @@ class TablesSwitchTest {
     }
 
     @Test
-    void a_copy_with_half_of_the_rows_switches_and_discards_manual_changes() {
+    void a_rebuild_that_accepts_fewer_rows_discards_manual_changes() {
         shop.start().sell(5);
         database.execute("insert into sale select 'manual-' || n, 0 from generate_series(1, 5) n");
 
-        assertThat(shop.rebuild().tables()).contains(new Rebuild.Table("sale", 10, 5));
+        assertThat(shop.rebuild(Option.ACCEPT_FEWER_ROWS).tables()).contains(new Rebuild.Table("sale", 10, 5));
 
         assertThat(database.number("select count(*) from sale")).isEqualTo(5);
     }
@@ -180,22 +180,19 @@ class TablesSwitchTest {
     void readers_keep_the_old_rows_through_a_killed_switch_and_a_dump_delays_only_the_drop() throws SQLException {
         shop.start().sell(2);
         shop.model.price = 2;
+        SwitchFaults faults = new SwitchFaults(database, "sale");
+        faults.arm(SwitchFaults.Step.INSERT, SwitchFaults.Fault.WAIT, 1);
         shop.startBlockedRebuild();
-        String copy = shop.copies().get(0) + ".sale";
-        try (Connection live = locking("revenue in row share mode");
-                Connection dump = locking(shop.copies().get(0) + ".revenue in access share mode")) {
+        try (Connection dump = locking(shop.copies().get(0) + ".revenue in access share mode")) {
             shop.rebuilds().forceSwitch("revenue");
+            eventually().until(() -> faults.reached() == 1);
+            assertThat(shop.total()).isEqualTo(2);
+            assertThat(database.number("select count(*) from sale")).isEqualTo(1002);
+            assertThat(database.number("select count(pg_terminate_backend(pid)) from pg_stat_activity"
+                            + " where datname = current_database() and query like 'with change_0 as (insert%'"
+                            + " and state = 'active'"))
+                    .isOne();
             shop.awaitState(State.DROPPING);
-            try (Connection insert = locking(copy + " in access exclusive mode")) {
-                live.rollback();
-                String inserting = " from pg_stat_activity where datname = current_database()"
-                        + " and wait_event_type = 'Lock' and query like 'with change_0 as (insert%'";
-                eventually().until(() -> database.number("select count(*)" + inserting) == 1);
-                assertThat(shop.total()).isEqualTo(2);
-                eventually().until(() -> database.number("select count(pg_terminate_backend(pid))" + inserting) == 1);
-                assertThat(database.number("select count(*) from sale")).isEqualTo(1002);
-                insert.rollback();
-            }
 
             shop.sell(1);
 
@@ -208,27 +205,27 @@ class TablesSwitchTest {
     }
 
     @Test
-    void a_migration_just_after_the_switch_stops_the_handler_until_the_copies_are_dropped() throws SQLException {
+    void a_migration_for_which_the_switch_waits_stops_neither_the_handler_nor_a_cancel() throws SQLException {
         shop.start().sell(2);
         shop.model.price = 2;
         shop.startBlockedRebuild();
-        try (Connection migration = locking("revenue in row share mode");
+        try (Connection migration = locking("revenue in share update exclusive mode");
                 Statement statement = migration.createStatement()) {
             shop.rebuilds().forceSwitch("revenue");
-            shop.awaitState(State.DROPPING);
+            eventually()
+                    .until(() -> database.number(
+                                    "select count(*) from pg_locks where not granted and relation = 'revenue'::regclass")
+                            > 0);
             statement.execute("alter table revenue add note text");
             migration.commit();
         }
-        String remedy = "drop schema " + shop.copies().get(0) + " cascade";
-        awaitProblem(remedy);
-        assertThat(shop.total()).isEqualTo(2);
-
-        database.execute(remedy);
+        awaitProblem("was created before a column or constraint of [revenue, sale] changed");
 
         shop.sell(1);
-        shop.awaitState(State.DONE);
+        shop.cancel();
+
         assertThat(shop.total()).isEqualTo(4);
-        assertThat(shop.child().needsRebuild()).isTrue();
+        assertThat(shop.child().needsRebuild()).isFalse();
     }
 
     private Connection locking(String tableAndMode) throws SQLException {

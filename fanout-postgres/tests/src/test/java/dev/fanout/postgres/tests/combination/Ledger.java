@@ -8,12 +8,17 @@ import dev.fanout.Event;
 import dev.fanout.Fanout;
 import dev.fanout.FanoutBuilder;
 import dev.fanout.Outcome;
+import dev.fanout.fixture.SwitchFaults;
+import dev.fanout.fixture.SwitchFaults.Fault;
+import dev.fanout.fixture.SwitchFaults.Step;
 import dev.fanout.testkit.TestDatabase;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.SQLException;
+import java.sql.Statement;
 import java.util.List;
 import java.util.Set;
+import java.util.SplittableRandom;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
@@ -41,11 +46,15 @@ final class Ledger {
 
     private final TestDatabase database;
     private final AtomicInteger switches = new AtomicInteger();
+    private final SplittableRandom random;
+    private SwitchFaults faults;
+    private Connection lockHolder;
 
     /** Every fourth seed rebuilds in place. */
     Ledger(TestDatabase database, long seed) {
         this.database = database;
         this.inCopies = seed % 4 != 0;
+        this.random = new SplittableRandom(seed);
     }
 
     /** Also publishes all tables that exist, which makes updates and deletions fail on one without a replica identity. */
@@ -53,6 +62,9 @@ final class Ledger {
         database.execute("""
                 create table ledger (entity text primary key, amount bigint not null);
                 create table ledger_line (entity text primary key references ledger on delete cascade, amount bigint not null)""");
+        if (inCopies) {
+            faults = new SwitchFaults(database, "ledger");
+        }
         // ALL TABLES is Debezium's default.
         database.execute("create publication everything for " + (inCopies ? "table " + tableNames() : "all tables"));
     }
@@ -68,6 +80,31 @@ final class Ledger {
         TablesProjection projection = new TablesProjection(CHILD, TABLES, this::apply, node, switches::incrementAndGet);
         builder.child(
                 CHILD, c -> c.of(Application.STREAM).transactional(projection).joins(false));
+    }
+
+    /** Draws a fault for the next attempts to switch: an error or a lost connection at one step, or a lock until {@link #unlock}. */
+    String disturbSwitch() throws SQLException {
+        unlock();
+        if (random.nextInt(3) == 0) {
+            String mode = random.nextBoolean() ? "share update exclusive" : "row share";
+            lockHolder = database.connect();
+            lockHolder.setAutoCommit(false);
+            try (Statement statement = lockHolder.createStatement()) {
+                statement.execute("lock table ledger_line in " + mode + " mode");
+            }
+            return "a lock in " + mode + " mode";
+        }
+        Step step = Step.values()[random.nextInt(Step.values().length)];
+        Fault fault = random.nextBoolean() ? Fault.ERROR : Fault.LOST_CONNECTION;
+        faults.arm(step, fault, 1 + random.nextInt(2));
+        return fault + " at " + step;
+    }
+
+    void unlock() throws SQLException {
+        if (lockHolder != null) {
+            lockHolder.close();
+            lockHolder = null;
+        }
     }
 
     private Outcome apply(Event event, Connection tx) throws SQLException {

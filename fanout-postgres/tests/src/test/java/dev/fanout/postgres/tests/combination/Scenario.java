@@ -16,11 +16,13 @@ import dev.fanout.Rebuilds;
 import dev.fanout.StartRefusedException;
 import dev.fanout.Status;
 import dev.fanout.UnknownChildException;
+import dev.fanout.internal.problem.RebuildProblems;
 import dev.fanout.postgres.tests.kit.Engines;
 import dev.fanout.postgres.tests.kit.RevenueTable;
 import dev.fanout.postgres.tests.kit.Sales;
 import dev.fanout.testkit.TestDatabase;
 import java.sql.Connection;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -147,6 +149,7 @@ final class Scenario implements AutoCloseable {
             reader.assertNoticedNothing();
             application.dropBehind.assertOthersLostNothing(fanout());
         }
+        application.ledger.unlock();
         // Every seed rolls the refunds back, and deploys them again.
         while (application.release() <= Refunds.ROLLBACK) {
             trace.add("ending release " + application.release());
@@ -310,7 +313,11 @@ final class Scenario implements AutoCloseable {
     }
 
     /** Rebuilds the ledger often, so that the other operations meet each phase of a rebuild. */
-    private void performOnLedger(Operation operation) {
+    private void performOnLedger(Operation operation) throws SQLException {
+        application.ledger.unlock();
+        if (application.ledger.inCopies && (operation == Operation.REBUILD_BESIDE || operation == Operation.REQUEUE)) {
+            trace.add(operation + " the ledger's switch meets " + application.ledger.disturbSwitch());
+        }
         String result = switch (operation) {
             case REBUILD_IN_PLACE, REBUILD_BESIDE, CATCH_UP, REQUEUE -> rebuildLedger();
             case PAUSE -> pause(Ledger.CHILD);
@@ -580,17 +587,13 @@ final class Scenario implements AutoCloseable {
         return open;
     }
 
-    /** Returns what the ledger still waits for. Only events that a window has removed justify forcing its switch. */
+    /** Returns what the ledger still waits for. Only events that a window or retention has removed justify fewer rows. */
     private Optional<Object> repairLedger(Status status) {
         Optional<Rebuild> running = fanout().rebuilds().latest(Ledger.CHILD).filter(rebuild -> !isSwitched(rebuild));
         if (running.isPresent()) {
-            boolean tooFewRows =
-                    running.get().tables().stream().anyMatch(table -> 2 * table.copyRows() < table.liveRows());
-            if (tooFewRows
-                    && running.get().parked() == 0
-                    && application.ledger.completeAfter > 0
-                    && reports(status, "switch_blocked", Ledger.CHILD)) {
-                fanout().rebuilds().forceSwitch(Ledger.CHILD);
+            if (status.problems().stream().anyMatch(RebuildProblems::lacksRows)
+                    && (application.ledger.completeAfter > 0 || Oracle.needsRebuild(status, Ledger.CHILD))) {
+                fanout().rebuilds().acceptFewerRows(Ledger.CHILD);
             }
             return Optional.of(running.get());
         }

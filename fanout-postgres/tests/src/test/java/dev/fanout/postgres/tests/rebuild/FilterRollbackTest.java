@@ -304,6 +304,25 @@ class FilterRollbackTest {
                 .containsExactly("a placed", "a refunded", "a shipped"));
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void events_after_a_switch_still_wait_for_the_release_that_was_rolled_back(boolean onPostgres) throws Exception {
+        postgres = onPostgres;
+        deploy(OLD);
+        deploy(WIDE);
+        Fanout<?> old = deploy(OLD);
+        old.rebuilds().start(CHILD, Option.BESIDE);
+        eventually(() ->
+                assertThat(old.rebuilds().latest(CHILD).orElseThrow().state()).isEqualTo(Rebuild.State.DONE));
+        List<String> rebuilt = generations.get(1).events;
+
+        append(old, "a refunded", "b placed");
+        eventually(() -> assertThat(rebuilt).contains("b placed"));
+        deploy(WIDE);
+
+        eventually(() -> assertThat(rebuilt).containsOnlyOnce("a refunded"));
+    }
+
     private Fanout<?> rollBackAndPark() throws Exception {
         deploy(OLD);
         deploy(WIDE);

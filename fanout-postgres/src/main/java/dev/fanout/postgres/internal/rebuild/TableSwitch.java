@@ -1,0 +1,182 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.postgres.internal.rebuild;
+
+import dev.fanout.FanoutException;
+import dev.fanout.Rebuild;
+import dev.fanout.jdbc.internal.NamedStatement;
+import dev.fanout.postgres.internal.jdbc.StoreContext;
+import dev.fanout.postgres.internal.rebuild.PostgresTableCopies.State;
+import dev.fanout.postgres.internal.rebuild.SwitchAttempts.LockHolder;
+import dev.fanout.postgres.internal.rebuild.TableSet.Counts;
+import java.sql.Connection;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Savepoint;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/** Locks a handler's tables and replaces their rows, in one attempt to switch. Not thread-safe. */
+final class TableSwitch {
+
+    /** Exceeds the default {@code deadlock_timeout}, after which PostgreSQL cancels an autovacuum that is in the way. */
+    static final Duration LOCK_TIMEOUT = Duration.ofSeconds(3);
+
+    /** The handler queues behind a request for an exclusive lock, so that waits only briefly for another session. */
+    private static final Duration SHORT_TIMEOUT = Duration.ofMillis(500);
+
+    private static final Duration FURTHER_TABLE_TIMEOUT = Duration.ofMillis(50);
+    private static final int LOCK_ROUNDS = 8;
+
+    private final StoreContext context;
+    private final Connection connection;
+    private final State state;
+    private final TableSet set;
+    private @Nullable Progress progress;
+    private List<Long> deleted = List.of();
+    private List<Long> inserted = List.of();
+
+    /** Rolls back an attempt in which nothing has failed. */
+    static final class Abandoned extends FanoutException {
+        private static final long serialVersionUID = 1L;
+
+        final boolean losesRows;
+
+        Abandoned(String why, boolean losesRows) {
+            super(why);
+            this.losesRows = losesRows;
+        }
+    }
+
+    /** A row of {@code count-ahead.sql}. */
+    private record Progress(long ahead, long replayed) {}
+
+    TableSwitch(StoreContext context, Connection connection, State state, TableSet set) {
+        this.context = context;
+        this.connection = connection;
+        this.state = state;
+        this.set = set;
+    }
+
+    State state() {
+        return state;
+    }
+
+    Counts replaced() {
+        return new Counts(deleted, inserted);
+    }
+
+    /** Stops the handler's writes, but no plain reader. */
+    void lockLiveTables() throws SQLException {
+        lockExclusively(set.liveNames());
+        // MUST be read before the copies catch up: they then lack no event that this count omits.
+        progress = readProgress();
+    }
+
+    /**
+     * A delivery that holds one table may wait for another that this transaction has locked. So only the first table gets a real wait.
+     * If a further one is busy, the next round releases all and begins with that. If deliveries use the tables in every order, the last
+     * round waits until PostgreSQL has rolled back those in the way.
+     */
+    private void lockExclusively(List<String> names) throws SQLException {
+        List<String> order = new ArrayList<>(names);
+        for (int round = 1; ; round++) {
+            boolean onlyDeliveries = new SwitchAttempts(context)
+                    .lockHolders(connection, state).stream().allMatch(LockHolder::delivers);
+            Duration timeout = onlyDeliveries ? LOCK_TIMEOUT : SHORT_TIMEOUT;
+            Savepoint unlocked = connection.setSavepoint();
+            int at = 0;
+            try {
+                for (; at < order.size(); at++) {
+                    boolean waits = at == 0 || round == LOCK_ROUNDS;
+                    TableSet.lock(
+                            connection, List.of(order.get(at)), "exclusive", waits ? timeout : FURTHER_TABLE_TIMEOUT);
+                }
+                TableSet.lock(connection, List.of(), "exclusive", LOCK_TIMEOUT);
+                connection.releaseSavepoint(unlocked);
+                return;
+            } catch (SQLException failure) {
+                if (!isLockConflict(failure) || at == 0 || round == LOCK_ROUNDS) {
+                    throw failure;
+                }
+                connection.rollback(unlocked);
+                Collections.rotate(order.subList(0, at + 1), 1);
+            }
+        }
+    }
+
+    /** Returns whether a statement has failed with lock_not_available or deadlock_detected. */
+    static boolean isLockConflict(SQLException failure) {
+        return "55P03".equals(failure.getSQLState()) || "40P01".equals(failure.getSQLState());
+    }
+
+    /** Counts first if rows may be missing, which costs far less than a replacement that is rolled back. */
+    void deleteLiveRows() throws SQLException {
+        if (state.lacksRows() || mayLoseRows()) {
+            refuseLoss(set.count(connection));
+        }
+        deleted = set.deleteLiveRows(connection);
+    }
+
+    /** Keeps the copies from changing until the transaction ends, and inserts their rows. */
+    void insertCopiedRows() throws SQLException {
+        lockExclusively(set.copyNames());
+        inserted = set.insertCopiedRows(connection);
+    }
+
+    /** Abandons the attempt if a copy has fewer rows than its table, unless an operator has accepted that. */
+    void refuseLoss(Counts counts) throws SQLException {
+        Optional<String> loss = loss(IntStream.range(0, state.tables().size())
+                .mapToObj(at -> new Rebuild.Table(
+                        state.tables().get(at),
+                        counts.live().get(at),
+                        counts.copies().get(at)))
+                .toList());
+        if (loss.isPresent()) {
+            throw new Abandoned(loss.get(), true);
+        }
+    }
+
+    /** Returns whether a copy has fewer rows than its table had at the last two counts. */
+    boolean mayLoseRows() throws SQLException {
+        return loss(state.lowerCounts()).isPresent();
+    }
+
+    /** Returns the cause of a blocked switch if these counts show that it would lose rows. */
+    Optional<String> loss(List<Rebuild.Table> counts) throws SQLException {
+        if (state.acceptsFewerRows() || counts.stream().allMatch(table -> table.copyRows() >= table.liveRows())) {
+            return Optional.empty();
+        }
+        Progress known = progress == null ? readProgress() : progress;
+        progress = known;
+        String small = counts.stream()
+                .filter(table -> table.copyRows() + pendingRows(table, known) < table.liveRows())
+                .map(Rebuild.Table::toString)
+                .collect(Collectors.joining("; "));
+        return small.isEmpty()
+                ? Optional.empty()
+                : Optional.of(
+                        "not switching: rows would be lost: " + small
+                                + ". They may be older than the first event, or be written by other code or outside the handler's transaction");
+    }
+
+    /** Estimates the rows of the events that the copies get only after the switch, and of the deletions that only they have applied. */
+    private static long pendingRows(Rebuild.Table table, Progress progress) {
+        return progress.ahead() * Math.max(1, Math.ceilDiv(table.copyRows(), Math.max(1, progress.replayed())));
+    }
+
+    private Progress readProgress() throws SQLException {
+        try (NamedStatement call = context.prepare(connection, "copies/count-ahead")) {
+            call.set("rebuild", state.no());
+            try (ResultSet row = call.executeQuery()) {
+                row.next();
+                return new Progress(row.getLong(1), row.getLong(2));
+            }
+        }
+    }
+}
