@@ -32,7 +32,6 @@ class DocumentsTest {
             "history.md",
             "let-urgent-events-pass.md",
             "publish-from-webflux.md",
-            "rebuild-tables.md",
             "rebuild.md",
             "run-a-long-job.md",
             "run-every-night.md");
