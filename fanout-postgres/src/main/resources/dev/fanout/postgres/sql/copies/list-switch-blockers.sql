@@ -5,7 +5,7 @@
 with locks as materialized (select l.* from pg_catalog.pg_locks l where l.granted and l.pid is distinct from pg_catalog.pg_backend_pid())
 select coalesce('backend ' || l.pid, 'a prepared transaction')
        || coalesce(' (' || nullif(concat_ws(', ', nullif(a.backend_type, 'client backend'), 'role ' || a.usename, nullif(a.application_name, ''),
-                                            upper(substring(a.query from '(?i)^(?:autovacuum: )?\s*(vacuum|analyze|reindex|cluster)\M')),
+                                            upper((regexp_match(a.query, '^(autovacuum: )*\s*(vacuum|analyze|reindex|cluster)\M', 'i'))[2]),
                                             a.state), '') || ')', '')
        || ' holds ' || l.mode || ' on ' || l.relation::regclass::text,
        exists (select from locks d where d.pid = l.pid and (d.locktype, d.classid, d.objsubid) = ('advisory', 1718908022, 2)) as delivers
