@@ -28,9 +28,9 @@ class SourcesTest {
     private static final Pattern SLEEP = Pattern.compile("(Thread|TimeUnit\\.\\w+)\\.sleep\\((?!.*// simulated work$)");
 
     /** These classes build statements around a user's query, tables and columns, so a file could hold no runnable statement. */
-    private static final Pattern BUILDS_SQL = Pattern.compile(
-            "dev/fanout/postgres/(AuditQuery|Query(Columns|Reader|Row|Shape|Source|Store)|"
- + "internal/rebuild/(TableSet|CopySchemas|TableTruncation))\\.java:");
+    private static final Pattern BUILDS_SQL =
+            Pattern.compile("dev/fanout/postgres/(AuditQuery|Query(Columns|Reader|Row|Shape|Source|Store)|"
+                    + "internal/rebuild/(TableSet|CopySchemas|TableTruncation))\\.java:");
 
     /** The experiment's schedule, backoff and polling interval are what it measures. Its tests do not sleep. */
     private static final String EXPERIMENT = "docs/examples/dual-write/src/main/";

@@ -22,6 +22,7 @@ import jakarta.persistence.Table;
 import java.util.List;
 import java.util.Map;
 import javax.sql.DataSource;
+import org.hibernate.KeyType;
 import org.hibernate.Session;
 import org.hibernate.annotations.NaturalId;
 import org.hibernate.annotations.NaturalIdCache;
@@ -98,9 +99,7 @@ class TablesNaturalIdTest {
         @Transactional
         @FanoutHandler(value = "revenue", tables = "${tables:account, sale}")
         public void on(Sold sale) {
-            Account account = entities.unwrap(Session.class)
-                    .bySimpleNaturalId(Account.class)
-                    .load("all");
+            Account account = entities.unwrap(Session.class).find(Account.class, "all", KeyType.NATURAL);
             if (account == null) {
                 account = new Account();
                 account.name = "all";
