@@ -70,7 +70,7 @@ public final class ImpliedHistory {
                 .filter(stream -> stream.name().equals(chain.root()))
                 .flatMap(stream -> stream.included().stream())
                 .forEach(name -> layout.stream(name).ifPresent(source -> roots.add(source.no())));
-        return roots;
+        return Set.copyOf(roots);
     }
 
     /** The rows may be the result of the same events, which a handler that adds up would then count twice. */
@@ -114,7 +114,7 @@ public final class ImpliedHistory {
         config.upcasters().renames().stream()
                 .filter(rename -> filter.passesType(rename.getValue()))
                 .forEach(rename -> types.add(rename.getKey()));
-        return types;
+        return Set.copyOf(types);
     }
 
     private static Declaration.Child start(

@@ -94,7 +94,7 @@ final class Ledger {
             }
             return "a lock in " + mode + " mode";
         }
-        Step step = Step.values()[random.nextInt(Step.values().length)];
+        Step step = List.of(Step.values()).get(random.nextInt(Step.values().length));
         Fault fault = random.nextBoolean() ? Fault.ERROR : Fault.LOST_CONNECTION;
         faults.arm(step, fault, 1 + random.nextInt(2));
         return fault + " at " + step;
