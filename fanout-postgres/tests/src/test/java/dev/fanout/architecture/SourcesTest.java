@@ -30,7 +30,7 @@ class SourcesTest {
     /** These classes build statements around a user's query, tables and columns, so a file could hold no runnable statement. */
     private static final Pattern BUILDS_SQL =
             Pattern.compile("dev/fanout/postgres/(AuditQuery|Query(Columns|Reader|Row|Shape|Source|Store)|"
-                    + "internal/rebuild/(TableSet|CopySchemas|TableTruncation))\\.java:");
+                    + "internal/rebuild/(TableSet|CopySchemas|TableTruncation|FilledTables))\\.java:");
 
     /** The experiment's schedule, backoff and polling interval are what it measures. Its tests do not sleep. */
     private static final String EXPERIMENT = "docs/examples/dual-write/src/main/";

@@ -33,6 +33,7 @@ class EventStreamsTest {
             Map.entry("read-gained-types.sql", "2: selects it, and tests it with the roots under another alias"),
             Map.entry("expire-history.sql", "5: the caller passes the roots"),
             Map.entry("find-prunable.sql", "1: the caller passes the roots"),
+            Map.entry("has-history.sql", "1: the caller passes the roots"),
             Map.entry("prune-history.sql", "2: records the route"),
             Map.entry("pruned-types.sql", "2: records the route, and the reader applies the roots"),
             Map.entry("find-routes.sql", "6: policies apply by route"),
