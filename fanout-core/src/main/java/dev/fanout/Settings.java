@@ -127,6 +127,9 @@ public final class Settings implements Cloneable {
      *
      * <p>The default is zero, with which the load decides: the relay does not wait below about 200 commits a second,
      * waits 5 ms above that, and waits up to 25 ms under heavy load.
+     *
+     * <p>The setting applies to all lanes, and a child stream adds the latency again. The relay checks for a batch of
+     * {@link #slabRecords()} every 25 ms, so at a few events a second, a linger of a second costs more than none.
      */
     public Duration relayLinger() {
         return relayLinger;

@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.fanout.ChildSpec;
 import dev.fanout.ConsumerSpec;
 import dev.fanout.Fanout;
-import dev.fanout.FanoutBuilder;
 import dev.fanout.InstanceSpec;
 import dev.fanout.LagLimits;
 import dev.fanout.Outcome;
@@ -28,28 +27,30 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.Test;
 
-/** Compares the tables of configuration.md with the code. Each section is named after the class that it describes. */
+/** Compares the tables of configuration.md and the defaults in the builders' Javadoc with the code. */
 @FanoutTest
 class ConfigurationTest {
 
     private static final Path PAGE = Path.of("..", "reference", "configuration.md");
+    private static final Path API = Path.of("../../fanout-core/src/main/java/dev/fanout");
     private static final int MIB = 1 << 20;
+
+    /** A section of the page, whose properties with this prefix are the options of one class. */
+    private record Section(String heading, String prefix) {}
+
+    private static final Map<Class<?>, Section> SECTIONS = Map.of(
+            Settings.class, new Section("## Settings", "fanout."),
+            LagLimits.class, new Section("## Lag limits", "fanout.lag."),
+            StreamSpec.class, new Section("## Streams", "fanout.streams.<name>."));
 
     @Test
     void each_section_lists_exactly_the_options_of_its_class() throws IOException {
-        for (Class<?> type : List.of(
-                Settings.class,
-                LagLimits.class,
-                FanoutBuilder.class,
-                PostgresStore.Builder.class,
-                StreamSpec.class,
-                ChildSpec.class,
-                InstanceSpec.class,
-                ConsumerSpec.class)) {
+        for (Class<?> type : SECTIONS.keySet()) {
             assertThat(documented(type).keySet())
                     .as("options of %s", type)
                     .containsExactlyInAnyOrderElementsOf(options(type));
@@ -75,19 +76,33 @@ class ConfigurationTest {
 
     @Test
     void the_specs_show_their_defaults() throws Exception {
-        assertDefaults(ConsumerSpec.of(item -> Outcome.applied()), "concurrency", "lease");
-        assertDefaults(StreamSpec.named("assets"), "partitions", "partitioner", "lane");
-        assertDefaults(InstanceSpec.of("reviewer"), "policy", "inFlight", "depthLimit");
+        StreamSpec stream = StreamSpec.named("assets");
+        assertDefaults(stream, "partitions", "lane");
+        assertThat(documented(StreamSpec.class).get("partitioner"))
+                .isEqualToIgnoringCase(stream.partitioner().name());
+
+        ConsumerSpec consumer = ConsumerSpec.of(item -> Outcome.applied());
+        assertThat(source(ConsumerSpec.class))
+                .contains(
+                        "1 to 1,000; default " + consumer.concurrency() + " ",
+                        "at most a day; default " + consumer.lease().toSeconds() + " seconds");
+        InstanceSpec instance = InstanceSpec.of("reviewer");
+        assertThat(source(InstanceSpec.class))
+                .contains(
+                        "default {@link Policy#" + instance.policy() + "}",
+                        "With the default of " + instance.inFlight() + ",",
+                        "By default there is no limit.");
+        assertThat(format(instance.depthLimit())).isEqualTo("unlimited");
         ChildSpec<?> child = ChildSpec.named("search");
-        assertDefaults(child, "delay", "concurrency");
-        assertThat(documented(ChildSpec.class))
-                .containsEntry("fromBeginning", child.isFromBeginning() ? "on" : "off")
-                .containsEntry("latestOnly", child.isLatestOnly() ? "on" : "off");
+        assertThat(source(ChildSpec.class)).contains("1 to 256; default " + child.concurrency() + " ");
+        assertThat(child.delay()).isZero();
+        assertThat(child.isFromBeginning()).isFalse();
+        assertThat(child.isLatestOnly()).isFalse();
     }
 
     @Test
     void the_default_store_migrates_the_documented_schema(TestDatabase database) throws IOException {
-        Map<String, String> defaults = documented(PostgresStore.Builder.class);
+        Map<String, String> defaults = documented(new Section("## Spring Boot properties", "fanout."));
         String schema = defaults.get("schema");
         database.execute("drop schema if exists " + schema + " cascade");
 
@@ -96,18 +111,18 @@ class ConfigurationTest {
                 .close();
 
         assertThat(database.number("select count(*) from " + schema + ".event")).isZero();
-        assertThat(defaults).containsEntry("migration", MigrationMode.MIGRATE.name());
+        assertThat(defaults.get("migration")).isEqualToIgnoringCase(MigrationMode.MIGRATE.name());
     }
 
     @Test
     void the_limits_are_those_of_the_code() throws IOException {
         assertThat(Files.readString(PAGE))
                 .contains(
-                        "across all processes | " + Limits.CHILDREN + " |",
+                        "can have " + Limits.CHILDREN + " handlers",
                         "`fanout.shutdown-timeout` | `" + Fanout.CLOSE_TIMEOUT.toSeconds() + "s` |",
                         "up to " + format(StreamSpec.LONGEST_RETENTION),
-                        "up to " + format(ChildSpec.LONGEST_DELAY),
-                        "up to " + format(ConsumerSpec.LONGEST_LEASE));
+                        "such as `\"3d\"`, up to " + format(ChildSpec.LONGEST_DELAY),
+                        "gets them, up to " + format(ConsumerSpec.LONGEST_LEASE));
     }
 
     @Test
@@ -141,16 +156,33 @@ class ConfigurationTest {
                 .collect(Collectors.toSet());
     }
 
-    /** Returns the "Default" column of the class's section, by option and without backticks. */
     private static Map<String, String> documented(Class<?> type) throws IOException {
-        String heading = "## " + type.getCanonicalName().replace(type.getPackageName() + ".", "");
+        return documented(SECTIONS.get(type));
+    }
+
+    /** Returns the section's "Default" column, by the option's name in Java and without backticks. */
+    private static Map<String, String> documented(Section section) throws IOException {
         return Files.readAllLines(PAGE).stream()
-                .dropWhile(line -> !line.equals(heading))
+                .dropWhile(line -> !line.equals(section.heading()))
                 .skip(1)
                 .takeWhile(line -> !line.startsWith("## "))
-                .filter(line -> line.startsWith("| `"))
+                .filter(line -> line.startsWith("| `" + section.prefix()))
                 .map(line -> line.replace("`", "").split("\\|", -1))
-                .collect(Collectors.toMap(cells -> cells[1].strip(), cells -> cells[2].strip()));
+                .collect(Collectors.toMap(
+                        cells -> camelCase(
+                                cells[1].strip().substring(section.prefix().length())),
+                        cells -> cells[2].strip()));
+    }
+
+    private static String camelCase(String dashed) {
+        return Pattern.compile("-(.)")
+                .matcher(dashed)
+                .replaceAll(letter -> letter.group(1).toUpperCase(Locale.ROOT));
+    }
+
+    /** Returns the class's source, with each Javadoc comment on one line. */
+    private static String source(Class<?> type) throws IOException {
+        return Files.readString(API.resolve(type.getSimpleName() + ".java")).replaceAll("\\s+\\* +", " ");
     }
 
     private static String format(Object value) {

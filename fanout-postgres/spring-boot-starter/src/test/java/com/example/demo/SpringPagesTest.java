@@ -12,9 +12,7 @@ import java.lang.reflect.RecordComponent;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Arrays;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -84,54 +82,37 @@ class SpringPagesTest {
             collect(prefix, type, declared);
         }
 
-        // The page gives these defaults once. ConfigurationTest compares them with the engine's, and
-        // FanoutPropertiesTest compares the engine's with the properties'.
-        Set<String> settings = optionsAsProperties("## Settings", "fanout.").keySet();
-        Set<String> lagLimits =
-                optionsAsProperties("## LagLimits", "fanout.lag.").keySet();
-        assertThat(declared.keySet()).containsAll(settings).containsAll(lagLimits);
-        settings.forEach(declared::remove);
-        lagLimits.forEach(declared::remove);
+        List<String> page = page("docs/reference/configuration.md");
+        Map<String, String> documented = defaults(page);
 
-        Map<String, String> documented = page("docs/reference/configuration.md").stream()
+        // The page gives these defaults in words. ConfigurationTest compares them with the engine's, and
+        // FanoutPropertiesTest compares the engine's with the properties'.
+        for (String heading : List.of("## Settings", "## Lag limits")) {
+            Set<String> names = defaults(section(page, heading)).keySet();
+            assertThat(declared.keySet()).containsAll(names);
+            names.forEach(declared::remove);
+            names.forEach(documented::remove);
+        }
+
+        assertThat(documented).isNotEmpty().containsExactlyInAnyOrderEntriesOf(declared);
+    }
+
+    private static List<String> section(List<String> page, String heading) {
+        return page.stream()
+                .dropWhile(line -> !line.equals(heading))
+                .skip(1)
+                .takeWhile(line -> !line.startsWith("## "))
+                .toList();
+    }
+
+    /** Returns the defaults in the tables of these lines, by property name. */
+    private static Map<String, String> defaults(List<String> lines) {
+        return lines.stream()
                 .filter(line -> line.startsWith("| `fanout."))
                 .map(line -> line.split(" ?\\| ?", -1))
                 .collect(Collectors.toMap(
                         cells -> cells[1].replace("`", ""),
                         cells -> cells[2].matches("`[^`]*`") ? cells[2].replace("`", "") : IN_WORDS));
-
-        Map<String, String> options = optionsAsProperties("## StreamSpec", "fanout.streams.<name>.");
-        options.putAll(builderProperties());
-        assertThat(documented.keySet()).doesNotContainAnyElementsOf(options.keySet());
-        documented.putAll(options);
-
-        assertThat(documented).isNotEmpty().containsExactlyInAnyOrderEntriesOf(declared);
-    }
-
-    /** Returns the properties that the page names for options of the two builders, with those options' defaults. */
-    private static Map<String, String> builderProperties() throws IOException {
-        Map<String, String> options = optionsAsProperties("## PostgresStore.Builder", "fanout.");
-        options.putAll(optionsAsProperties("## FanoutBuilder", "fanout."));
-        return page("docs/reference/configuration.md").stream()
-                .filter(line -> line.contains("option of the same name"))
-                .flatMap(line -> Arrays.stream(line.split("`", -1)))
-                .filter(part -> part.startsWith("fanout."))
-                .collect(Collectors.toMap(name -> name, name -> options.getOrDefault(name, "(no such option)")));
-    }
-
-    /** Returns the defaults of a section's options, by property name. */
-    private static Map<String, String> optionsAsProperties(String heading, String prefix) throws IOException {
-        return page("docs/reference/configuration.md").stream()
-                .dropWhile(line -> !line.equals(heading))
-                .skip(1)
-                .takeWhile(line -> !line.startsWith("## "))
-                .filter(line -> line.startsWith("| `"))
-                .map(line -> line.split(" ?\\| ?", -1))
-                .collect(Collectors.toMap(
-                        cells -> prefix + DataObjectPropertyName.toDashedForm(cells[1].replace("`", "")),
-                        cells -> cells[2].matches("`[^`]*`|[0-9]+")
-                                ? cells[2].replace("`", "").toLowerCase(Locale.ROOT)
-                                : IN_WORDS));
     }
 
     private static void collect(String prefix, Class<?> record, Map<String, String> defaults) {

@@ -19,10 +19,10 @@ import org.springframework.core.io.support.PathMatchingResourcePatternResolver;
 import org.springframework.core.type.ClassMetadata;
 import org.springframework.core.type.classreading.SimpleMetadataReaderFactory;
 
-/** Compares the tables of attributes in spring-attributes.md with the starter's annotations. */
+/** Compares the tables of attributes in configuration.md with the starter's annotations. */
 class AnnotationTablesTest {
 
-    private static final String PAGE = "docs/reference/spring-attributes.md";
+    private static final String PAGE = "docs/reference/configuration.md";
     private static final String REQUIRED = "required";
 
     /** Stands for an empty default. The page says in words what applies then. */
