@@ -735,13 +735,18 @@ public final class Fanout<T> implements AutoCloseable {
      * Erases an entity's data for good: its state and timers, the payloads, headers and idempotency keys of its events,
      * and the stored failure causes. Each event becomes an {@linkplain Event#erased() erased tombstone} with the same version,
      * and one more tombstone goes to every stream that the entity has reached. The tombstones reach every child
-     * and queue instance that may hold the entity, whatever its filter, and a parked entity is requeued.
+     * and queue instance that may hold the entity, whatever its filter. A parked entity is requeued, and so is each
+     * dead item that holds it back. Other dead items stay dead, and other entities keep their attempts and backoff.
      *
      * <p>A deletion that holds only the entity's id and tenant, or nothing, keeps its type, payload and revision, so it
-     * still reaches its handler. Each of the two values may occur once, under a name that has the form of a property's. The
+     * still reaches its handler. Each of the two values may occur once, also wrapped in a value object, under a name of
+     * ASCII letters, {@code _}, {@code -} and at most one final digit. The payload may also be the bare id. The
      * deletion loses its other headers, and gets {@code fanout-erased: kept}. Filters and upcasters apply to it as before,
      * but {@link ChildSpec#maxAttempts} does not. If it fails, a child or queue instance that takes tombstones receives one
      * in its place. A rebuild replays a tombstone too, or nothing to a child that takes none and has not received the entity.
+     * A deletion that was parked is tried once more before it is replaced, and a queue replaces it from the item's second
+     * delivery on. A subscriber that had buffered it gets a tombstone or a gap. A filter function that throws for a kept
+     * deletion or a tombstone rejects it.
      *
      * <p>Commits in its own transactions, and waits for the entity's lock as an append does. This process need not
      * declare or run anything. Other processes drop their cached events within seconds; a delivery that is already

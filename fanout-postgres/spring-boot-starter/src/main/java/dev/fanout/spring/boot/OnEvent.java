@@ -31,6 +31,7 @@ import org.springframework.aot.hint.annotation.Reflective;
  * <p>An {@linkplain dev.fanout.Event#erased() erasure's tombstone} has that type too. It arrives as an object if the class has only
  * the id and the tenant: see {@link FanoutEvent#deleted()}. For a class without that annotation, the method must name only such
  * types, and the fields need the names that {@link dev.fanout.ChildSpec#on} lists.
+ * Private fields need a constructor or setters. The id must convert without a change, so "007" is no {@code long}.
  */
 @Documented
 @Target({ElementType.METHOD, ElementType.ANNOTATION_TYPE})
