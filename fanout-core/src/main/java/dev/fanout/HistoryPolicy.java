@@ -13,7 +13,10 @@ import org.jspecify.annotations.Nullable;
  * Decides which of a stream's events stay in the history. Immutable.
  *
  * <p>An event in several streams follows the most demanding policy. Under every policy, an event stays while a log holds
- * it, and while it is pending, parked or queued. An entity's row stays for good, so its versions never restart.
+ * it, and while it is pending, parked or queued. An entity's row stays for good, so its versions never restart. The last
+ * event of each partition in use stays too, and that of each tenant in a stream partitioned by tenant. While an event
+ * stays for one of these reasons or for another stream, so does its entity's newest event. A child follows the nearest
+ * policy upstream.
  *
  * @see StreamSpec#history(HistoryPolicy)
  */
@@ -39,6 +42,9 @@ public final class HistoryPolicy {
      * Keeps each entity's newest event, as Kafka's log compaction does. A rebuild is complete if each event carries its
      * entity's full state.
      *
+     * <p>Otherwise drills report differences. For a pruned event, {@code awaitApplied} returns {@link Applied#APPLIED},
+     * or {@link Applied#FILTERED} if the child rejected it.
+     *
      * @return the policy
      */
     public static HistoryPolicy latest() {
@@ -49,6 +55,10 @@ public final class HistoryPolicy {
      * Keeps nothing older than a given age, not even an entity's last event. A rebuild then requires {@link
      * Rebuilds.Option#INCOMPLETE}. If the stream's {@linkplain StreamSpec#retention(Duration) retention} is longer, the
      * events stay that long.
+     *
+     * <p>No drills are scheduled. Pruning an event also deletes the record that a child applied it, so {@code verify}
+     * checks only the entities that still have events. For a pruned event, {@code awaitApplied} returns {@link
+     * Applied#APPLIED} if the child has no filter, and otherwise {@link Applied#FILTERED}.
      *
      * @param age the age, at least {@link Settings#retentionFloor()}; that minimum is checked when the policy is used
      * @return the policy

@@ -186,6 +186,10 @@ public interface Rebuilds<T> {
      * any event that awaits delivery or is still in a log, together with the events after it. Idempotency keys are
      * removed with their events.
      *
+     * <p>Prefer a {@link HistoryPolicy}: this method and that setting ignore policies, scan the whole log for each
+     * batch, and stop at the oldest event in any log. A projection that is attached afterwards can be rebuilt only with
+     * {@link Option#INCOMPLETE}.
+     *
      * @param olderThan the minimum age of a removed event; capped at {@link StreamSpec#LONGEST_RETENTION}
      * @param forced whether to prune even if children could no longer be rebuilt; {@link Children#list()} then shows
      *     those children

@@ -28,7 +28,6 @@ class DocumentsTest {
             "changing-streams.md",
             "cli.md",
             "console.md",
-            "history.md",
             "let-urgent-events-pass.md",
             "publish-from-webflux.md",
             "rebuild.md",
