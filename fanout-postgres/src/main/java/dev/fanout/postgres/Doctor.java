@@ -22,6 +22,10 @@ import javax.sql.DataSource;
  *
  * <p>The doctor changes nothing, and also works where {@code build()} fails. Connect as
  * the application does: the checks of privileges, the pooler and notifications describe the given data source.
+ *
+ * <p>It does not know the application's {@code direct(..)} or wake mode, so it reports a transaction pooler even if you
+ * have allowed for it. It sees neither a {@code SET} in another session nor a standby that is disconnected. Replication
+ * slots and {@code hot_standby_feedback} also hold back vacuum, and are not checked.
  */
 public final class Doctor {
 
@@ -89,7 +93,8 @@ public final class Doctor {
     }
 
     /**
-     * Sets the size below which a table is never reported as bloated. The default is 64 MiB.
+     * Sets the size below which a table is never reported as bloated. The default is 64 MiB. A bloated table also has
+     * over 10,000 dead rows, which outnumber the live ones, and is reported only if autovacuum will not clean it.
      *
      * @param bytes zero or more
      * @return a doctor with this threshold
@@ -194,7 +199,7 @@ public final class Doctor {
         DURABILITY,
         /** A setting disables triggers, prevents the start, or can disturb the engine's statements. */
         SETTINGS,
-        /** fanout cannot detect a failover or a restore on this server. */
+        /** fanout cannot detect a failover or a restore on this server, and a handler is neither transactional nor audited. */
         FAILOVER
     }
 

@@ -7,7 +7,8 @@ import java.util.List;
 
 /**
  * Reads the {@linkplain EventOutcome outcomes} of the events that were given up. The transaction that gives an event up
- * stores its outcome, pruning deletes both together, and an erasure removes the cause.
+ * stores its outcome, pruning deletes both together, and an erasure removes the cause. A rebuild starts without outcomes, because it calls the
+ * handler again. An event that a release before 0.13 gave up has none, and can read as applied or done.
  */
 public interface EventOutcomes {
 

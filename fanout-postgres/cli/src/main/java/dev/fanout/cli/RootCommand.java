@@ -47,7 +47,7 @@ import picocli.CommandLine.Option;
         exitCodeListHeading = "%nExit codes:%n",
         exitCodeList = {
             "0:Success, or healthy",
-            "1:Warning; without status --strict, also parked or lost events",
+            "1:Warning; with --strict, also advice",
             "2:Critical, such as a stuck child",
             "3:The database is unreachable, or refuses the login",
             "4:The command failed or was refused",

@@ -13,7 +13,11 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
 /** Shows a child's settings: those of its attachment, those that a node last declared, and its rate limits. */
-@Command(name = "settings", description = "Show the effective settings of a handler, queue or child stream.")
+@Command(
+        name = "settings",
+        description = "Show the effective settings of a handler, queue or child stream.",
+        footer = "%nIn JSON, 'joins' is 'declared', 'inferred', 'no', 'undecided' until the handler receives a second"
+                + " entity type, or 'given_up' after a repartition.")
 final class SettingsCommand implements Action {
 
     /** The stored names, in the order of the output. */
