@@ -26,7 +26,6 @@ class DocumentsTest {
     private static final List<String> PAGES_WITH_A_LIST_OF_EXCEPTIONS = List.of(
             "add-a-read-model.md",
             "changing-streams.md",
-            "console.md",
             "let-urgent-events-pass.md",
             "publish-from-webflux.md",
             "rebuild.md",

@@ -13,6 +13,12 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>This class does not authenticate. The server that calls {@link #handle} must admit operators only.
  *
+ * <p>It uses at most four pooled connections, and reports the database as unreachable after 5 seconds. A page must be open
+ * for one lease length before it shows a node as dead. A backlog that does not shrink is <i>Behind</i> until
+ * {@link dev.fanout.LagLimits#stuck()} has passed, whereas {@code fanout status} calls it stuck after one lease length.
+ * The search for parked entities omits what a queue's filter function has parked. Without JavaScript, the browser's Back
+ * button can offer to resend a form.
+ *
  * <p>Safe for concurrent use. A console keeps no session, so any node of an application can answer any request.
  */
 public final class Console {
