@@ -28,7 +28,7 @@ class ApiTablesTest {
 
     @Test
     void the_table_lists_every_callback_of_a_listener() throws IOException {
-        assertThat(namesInFirstColumn("listeners.md", "## Listeners"))
+        assertThat(namesInFirstColumn("monitoring.md", "## Listeners"))
                 .containsExactlyInAnyOrderElementsOf(Arrays.stream(FanoutListener.class.getDeclaredMethods())
                         .filter(Method::isDefault)
                         .map(Method::getName)

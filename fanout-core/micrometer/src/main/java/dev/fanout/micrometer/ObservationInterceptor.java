@@ -26,7 +26,12 @@ import org.jspecify.annotations.Nullable;
  *         .interceptor(FanoutInterceptor.mdc())
  * }</pre>
  *
- * <p>Rebuilds and fills from the history are not observed, because they would add a span to every old trace.
+ * <p>Rebuilds and fills from the history are not observed, because they would add a span to every old trace. Items
+ * taken with {@code Queue.claim} are not observed either: read {@code traceparent} from their headers.
+ *
+ * <p>An append that has a {@code traceparent} or B3 header keeps it and gets no other trace headers. Trace headers count
+ * towards {@code payloadBytes} and {@code batchBytes}. If they take a call over a limit, fanout leaves them out and warns.
+ * They do not affect idempotency keys.
  *
  * @see AppendConvention
  * @see ProcessConvention
