@@ -14,7 +14,10 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The rules for transient failures. They use class names and reflection, because the core depends on no client library. */
+/**
+ * The rules for transient failures. They use class names and reflection, because the core depends on no client library.
+ * They therefore also match an application's {@code ProductUnavailableException} and Jackson 2's {@code JsonEOFException}.
+ */
 final class TransientFailures {
 
     /**

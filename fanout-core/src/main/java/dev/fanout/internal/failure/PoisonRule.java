@@ -8,7 +8,10 @@ import dev.fanout.internal.failure.FailureState.Fact;
  * and the event is poison after {@code Settings.attempts} counted failures. {@link #judge} is a pure function.
  */
 public enum PoisonRule {
-    /** Also judges filters. */
+    /**
+     * Also judges filters. An entity that fails while no other events arrive is parked after {@code Settings.undecidedFor}.
+     * If several fail and none succeeds, that is an outage, and nothing is parked.
+     */
     PROJECTION,
     /**
      * The store counts and gives up, because items move between consumers. A transient failure needs a success since the

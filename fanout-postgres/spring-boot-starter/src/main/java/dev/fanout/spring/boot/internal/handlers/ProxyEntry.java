@@ -16,6 +16,7 @@ import org.springframework.aop.target.EmptyTargetSource;
  *
  * <p>The proxy gets a first and a last interceptor, which ignore the application's own calls. The first moves the call's flag
  * from the thread to the invocation, because other advice may proceed on another thread. The last sets the flag.
+ * A frozen or opaque proxy takes no interceptor, so a failure of its advice counts as an attempt.
  */
 final class ProxyEntry {
 
