@@ -107,7 +107,7 @@ test('the navigation leads to the Javadoc', () =>
 
 test("a page's reference to the Javadoc leads to that class", () =>
   browse(DESKTOP, async (page) => {
-    await page.goto(`${site}reference/aggregates.html`);
-    await page.locator('main').getByRole('link', { name: 'Javadoc' }).click();
+    await page.goto(`${site}reference/projections.html`);
+    await page.locator('main').getByRole('link', { name: 'Rollup', exact: true }).click();
     await page.getByRole('heading', { name: 'Class Rollup' }).waitFor();
   }));
