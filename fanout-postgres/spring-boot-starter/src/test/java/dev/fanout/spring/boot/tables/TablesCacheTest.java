@@ -10,10 +10,13 @@ import dev.fanout.spring.boot.tables.Shop.Sold;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.annotation.Autowired;
@@ -23,10 +26,12 @@ import org.springframework.cache.annotation.CacheEvict;
 import org.springframework.cache.annotation.CachePut;
 import org.springframework.cache.annotation.Cacheable;
 import org.springframework.cache.annotation.EnableCaching;
+import org.springframework.cache.concurrent.ConcurrentMapCache;
 import org.springframework.cache.concurrent.ConcurrentMapCacheManager;
 import org.springframework.cache.interceptor.CacheResolver;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Primary;
+import org.springframework.dao.DataAccessResourceFailureException;
 import org.springframework.transaction.annotation.Transactional;
 
 /** Rebuilds a handler that reads its own table through Spring's cache annotations. */
@@ -105,6 +110,54 @@ class TablesCacheTest {
             tenantTotals.ifAvailable(found -> found.read("all"));
             totals.write("all", totals.read("all") + totals.remember(model.price));
             model.jdbc.update("insert into sale values (?, 0)", sale.id());
+        }
+    }
+
+    /** Has a cache that needs a tenant, one that cannot be cleared, and one that is down for the first attempt. */
+    @EnableCaching(proxyTargetClass = true)
+    static class FailingCaches {
+        final AtomicInteger attempts = new AtomicInteger();
+
+        @Bean
+        @Primary
+        CacheManager cacheManager() {
+            return new ConcurrentMapCacheManager() {
+                @Override
+                protected Cache createConcurrentMapCache(String name) {
+                    if (name.equals("per-tenant")) {
+                        throw new IllegalStateException("no tenant");
+                    }
+                    return new ConcurrentMapCache(name) {
+                        @Override
+                        public boolean invalidate() {
+                            if (name.equals("names")) {
+                                throw new UnsupportedOperationException("cannot list the keys");
+                            }
+                            if (attempts.incrementAndGet() == 1) {
+                                throw new DataAccessResourceFailureException("a planned outage");
+                            }
+                            return super.invalidate();
+                        }
+                    };
+                }
+            };
+        }
+
+        @Bean
+        CacheManager secondManager() {
+            return new ConcurrentMapCacheManager();
+        }
+    }
+
+    static class TotalsAndNames extends Totals {
+        @Cacheable("names")
+        public String name() {
+            return "shop";
+        }
+
+        @Cacheable("per-tenant")
+        public String tenantName() {
+            return "acme";
         }
     }
 
@@ -198,6 +251,21 @@ class TablesCacheTest {
         shop.rebuild(Option.IN_PLACE);
 
         assertThat(total()).isEqualTo(30);
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"BESIDE", "IN_PLACE"})
+    void a_rebuild_skips_a_cache_that_cannot_be_cleared_and_waits_for_one_that_is_down(Option form) {
+        shop.start(List.of(FailingCaches.class, TotalsAndNames.class, Adding.class))
+                .sell(3);
+        assertThat(total()).isEqualTo(3);
+        shop.model.price = 10;
+
+        shop.rebuild(form);
+        shop.sell(1);
+
+        assertThat(total()).isEqualTo(40);
+        assertThat(shop.bean(FailingCaches.class).attempts).hasValueGreaterThan(1);
     }
 
     private long total() {

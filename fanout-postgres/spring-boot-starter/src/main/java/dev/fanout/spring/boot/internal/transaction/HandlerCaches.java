@@ -7,6 +7,8 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.springframework.aop.framework.AopProxyUtils;
 import org.springframework.aop.support.AopUtils;
 import org.springframework.beans.factory.BeanFactoryUtils;
@@ -19,6 +21,8 @@ import org.springframework.cache.interceptor.CacheOperation;
 import org.springframework.cache.interceptor.CacheOperationSource;
 import org.springframework.cache.interceptor.CacheResolver;
 import org.springframework.cache.interceptor.SimpleCacheResolver;
+import org.springframework.dao.DataAccessResourceFailureException;
+import org.springframework.dao.TransientDataAccessException;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
@@ -30,6 +34,8 @@ import org.springframework.util.ReflectionUtils;
  * of their dependencies, and adds those that it has hidden, which covers beans that the handler looks up.
  */
 public final class HandlerCaches {
+
+    private static final Logger LOG = LoggerFactory.getLogger(HandlerCaches.class);
 
     private static final SpringCacheBypass.Rule BYPASS = operations -> {
         HandlerCaches filling = CopyingTransaction.caches();
@@ -64,8 +70,26 @@ public final class HandlerCaches {
                 handlerBeans.forEach(name -> collect(name, source, visited, operations));
             }
             Set<Cache> caches = new HashSet<>();
-            operations.forEach(operation -> resolve(operation, interceptor, caches));
-            caches.forEach(Cache::invalidate);
+            operations.forEach(operation -> tryClearing(
+                    String.join(", ", operation.getCacheNames()), () -> resolve(operation, interceptor, caches)));
+            caches.forEach(cache -> tryClearing(cache.getName(), cache::invalidate));
+        }
+    }
+
+    /**
+     * Throws only for an outage, because the handler waits until {@link #clear} succeeds. Other failures can be permanent, as with a
+     * manager that needs a tenant, or a server that forbids listing its keys.
+     */
+    private static void tryClearing(String cache, Runnable step) {
+        try {
+            step.run();
+        } catch (DataAccessResourceFailureException | TransientDataAccessException outage) {
+            throw outage;
+        } catch (RuntimeException failure) {
+            LOG.warn(
+                    "could not clear the cache '{}' for a rebuild. If it holds values of the rebuilt tables, clear it yourself",
+                    cache,
+                    failure);
         }
     }
 
