@@ -30,6 +30,12 @@ final class TableSwitch {
     /** The handler queues behind a request for an exclusive lock, so that waits only briefly for another session. */
     private static final Duration SHORT_TIMEOUT = Duration.ofMillis(500);
 
+    /**
+     * Later attempts wait for {@link #LOCK_TIMEOUT}, because overlapping transactions may never all end within the short timeout.
+     * A pause of several seconds follows each of them, in which the handler catches up.
+     */
+    private static final int SHORT_ATTEMPTS = 3;
+
     private static final Duration FURTHER_TABLE_TIMEOUT = Duration.ofMillis(50);
     private static final int LOCK_ROUNDS = 8;
 
@@ -88,7 +94,8 @@ final class TableSwitch {
         for (int round = 1; ; round++) {
             boolean onlyDeliveries = new SwitchAttempts(context)
                     .lockHolders(connection, state).stream().allMatch(LockHolder::delivers);
-            Duration timeout = onlyDeliveries ? LOCK_TIMEOUT : SHORT_TIMEOUT;
+            Duration timeout =
+                    onlyDeliveries || state.switchAttempts() >= SHORT_ATTEMPTS ? LOCK_TIMEOUT : SHORT_TIMEOUT;
             Savepoint unlocked = connection.setSavepoint();
             int at = 0;
             try {

@@ -105,6 +105,24 @@ class TablesAtomicSwitchTest {
     }
 
     @Test
+    void a_repeated_switch_waits_over_a_second_for_a_transaction_that_has_locked_rows() throws SQLException {
+        startWithTwoOldRows();
+        try (Connection other = running("select from sale for update")) {
+            shop.startRebuild();
+
+            eventually().until(() -> database.number("""
+                    select count(*) from pg_locks
+                     where database = (select oid from pg_database where datname = current_database())
+                       and relation = 'sale'::regclass and mode = 'ExclusiveLock' and waitstart < now() - interval '1.5 seconds'
+                    """) == 1);
+            other.commit();
+        }
+
+        shop.awaitState(State.DONE);
+        assertThat(shop.total()).isEqualTo(4);
+    }
+
+    @Test
     void a_lock_on_the_stream_fails_the_switch_after_the_rows_were_replaced() throws SQLException {
         SwitchFaults faults = startWithTwoOldRows();
         faults.arm(Step.INSERT, Fault.WAIT, 1);
