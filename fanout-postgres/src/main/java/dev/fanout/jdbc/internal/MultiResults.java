@@ -5,7 +5,10 @@ import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** Iterates over the results of statements that were sent in one round trip. */
@@ -66,6 +69,11 @@ public final class MultiResults {
         }
     }
 
+    /** Returns whether the current result has a row whose first column is true. */
+    public boolean isTrue() throws SQLException {
+        return first(row -> row.getBoolean(1)).orElse(false);
+    }
+
     /** Reads a row. */
     @FunctionalInterface
     public interface Reader<R> {
@@ -78,6 +86,32 @@ public final class MultiResults {
             List<R> all = new ArrayList<>();
             while (rows.next()) {
                 all.add(reader.of(rows));
+            }
+            return all;
+        }
+    }
+
+    /** Maps the first row of the current result, which must have one. */
+    public <R> R one(Reader<R> reader) throws SQLException {
+        try (ResultSet row = rows()) {
+            row.next();
+            return reader.of(row);
+        }
+    }
+
+    /** Maps the first row of the current result, if it has one. */
+    public <R> Optional<R> first(Reader<R> reader) throws SQLException {
+        try (ResultSet row = rows()) {
+            return row.next() ? Optional.of(reader.of(row)) : Optional.empty();
+        }
+    }
+
+    /** Maps each row of the current result to an entry of a mutable map. */
+    public <K, V> Map<K, V> toMap(Reader<K> key, Reader<V> value) throws SQLException {
+        try (ResultSet rows = rows()) {
+            Map<K, V> all = new HashMap<>();
+            while (rows.next()) {
+                all.put(key.of(rows), value.of(rows));
             }
             return all;
         }

@@ -36,9 +36,10 @@ public final class NamedStatement extends Parameters implements AutoCloseable {
         return statement.executeUpdate();
     }
 
-    /** Executes the statements, and makes the first result current. */
-    public MultiResults results() throws SQLException {
-        return MultiResults.of(statement);
+    /** Makes {@link #results} and the queries start behind the results of the opening statements. */
+    public NamedStatement skipping(int results) {
+        skipped = results;
+        return this;
     }
 
     @Override

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.jdbc.internal;
 
+import dev.fanout.internal.store.Lease;
 import java.sql.PreparedStatement;
 import java.sql.SQLException;
 import java.sql.Types;
@@ -8,6 +9,7 @@ import java.util.Collection;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Function;
 import java.util.function.ToIntFunction;
@@ -28,6 +30,9 @@ public sealed class Parameters permits NamedStatement {
     private final List<Map<String, List<Integer>>> scopes;
 
     private int bound;
+
+    /** The number of leading results that {@link #results} passes over. */
+    int skipped;
 
     Parameters(PreparedStatement statement, List<Map<String, List<Integer>>> scopes) {
         this.statement = statement;
@@ -81,6 +86,23 @@ public sealed class Parameters permits NamedStatement {
     public Parameters add(long[] value) throws SQLException {
         statement.setObject(next(), value);
         return this;
+    }
+
+    /** Binds the next parameters as {@link #bind} does. A null is bound as text. */
+    public Parameters addAll(@Nullable Object... values) throws SQLException {
+        for (Object value : values) {
+            if (value == null) {
+                statement.setString(next(), null);
+            } else {
+                bind(statement, next(), value);
+            }
+        }
+        return this;
+    }
+
+    /** Binds a lease's resource, node and token, as {@code assert-lease.sql} expects them. */
+    public Parameters addLease(Lease lease) throws SQLException {
+        return add(lease.resource()).add(lease.node()).add(lease.token());
     }
 
     public Parameters set(String name, @Nullable String value) throws SQLException {
@@ -152,11 +174,28 @@ public sealed class Parameters permits NamedStatement {
         return set(name, causes);
     }
 
+    /** Executes the statements, and makes the first result current. */
+    public MultiResults results() throws SQLException {
+        return MultiResults.of(statement).skip(skipped);
+    }
+
     /** Executes a query, and closes its statement. */
     public <R> List<R> query(MultiResults.Reader<R> reader) throws SQLException {
         try (statement) {
-            return MultiResults.of(statement).all(reader);
+            return results().all(reader);
         }
+    }
+
+    /** As {@link #query}, for the first row. */
+    public <R> Optional<R> queryFirst(MultiResults.Reader<R> reader) throws SQLException {
+        try (statement) {
+            return results().first(reader);
+        }
+    }
+
+    /** As {@link #query}, but returns only whether there is a row. */
+    public boolean queryAny() throws SQLException {
+        return queryFirst(_ -> true).isPresent();
     }
 
     /** Executes the statement, and closes it. */

@@ -185,14 +185,9 @@ public final class PostgresAppends implements Appends<Connection> {
 
     @Override
     public Optional<Entity> find(Connection tx, EntityRef entity) {
-        try (PreparedStatement find =
-                tx.prepareStatement(storeContext.statements().get("append/find-entity"))) {
-            find.setString(1, entity.tenant());
-            find.setString(2, entity.type());
-            find.setString(3, entity.id());
-            try (ResultSet row = find.executeQuery()) {
-                return row.next() ? Optional.of(read(entity, row)) : Optional.empty();
-            }
+        try (NamedStatement call = storeContext.prepare(tx, "append/find-entity")) {
+            call.add(entity.tenant()).add(entity.type()).add(entity.id());
+            return call.results().first(row -> read(entity, row));
         } catch (SQLException e) {
             throw SqlFailures.of("finding " + entity + (SqlFailures.missing(e) ? " (" + missingSchema() + ")" : ""), e);
         }
@@ -227,10 +222,8 @@ public final class PostgresAppends implements Appends<Connection> {
     }
 
     private boolean test(Connection tx, String statement) throws SQLException {
-        try (PreparedStatement query =
-                        tx.prepareStatement(storeContext.statements().get(statement));
-                ResultSet row = query.executeQuery()) {
-            return row.next() && row.getBoolean(1);
+        try (NamedStatement call = storeContext.prepare(tx, statement)) {
+            return call.results().isTrue();
         }
     }
 

@@ -128,39 +128,32 @@ public final class PostgresTimers implements Timers<Connection> {
 
     @Override
     public List<Waiting> list(Selection selection, int limit) {
-        return storeContext.connectionRunner().autocommit("listing timers", connection -> {
-            try (NamedStatement call = storeContext.prepare(connection, "jdbc/plan-by-index", "append/list-timers")) {
-                call.set("scope", selection.scope().name())
-                        .set("tenant", selection.tenant())
-                        .set("entity_type", selection.entityType())
-                        .set("name", selection.name())
-                        .set("rows", limit);
-                return call.results()
-                        .skip(1)
-                        .all(row -> new Waiting(
-                                row.getString("key"),
-                                TimerClaim.entity(row),
-                                EventRowMapper.instant(row.getLong("due_micros")),
-                                EventRowMapper.instant(row.getLong("next_attempt_micros")),
-                                row.getInt("attempts"),
-                                row.getString("cause")));
-            }
+        return storeContext.callByIndex("listing timers", "append/list-timers", call -> {
+            call.set("scope", selection.scope().name())
+                    .set("tenant", selection.tenant())
+                    .set("entity_type", selection.entityType())
+                    .set("name", selection.name())
+                    .set("rows", limit);
+            return call.query(row -> new Waiting(
+                    row.getString("key"),
+                    TimerClaim.entity(row),
+                    EventRowMapper.instant(row.getLong("due_micros")),
+                    EventRowMapper.instant(row.getLong("next_attempt_micros")),
+                    row.getInt("attempts"),
+                    row.getString("cause")));
         });
     }
 
     @Override
     public Poll poll() {
-        return storeContext.connectionRunner().autocommit("looking for due timers", connection -> {
-            String sql = storeContext.statements().get("append/poll-timers");
-            try (PreparedStatement statement = connection.prepareStatement(sql)) {
-                return MultiResults.of(statement)
-                        .all(row -> new Poll(
+        return storeContext.call(
+                "looking for due timers",
+                "append/poll-timers",
+                call -> call.query(row -> new Poll(
                                 row.getBoolean(1),
                                 Optional.ofNullable(row.getObject(2, Long.class))
                                         .map(PostgresTimers::micros)))
-                        .getFirst();
-            }
-        });
+                        .getFirst());
     }
 
     @Override
@@ -181,17 +174,13 @@ public final class PostgresTimers implements Timers<Connection> {
 
     @Override
     public List<Blocked> blocked() {
-        return storeContext.connectionRunner().autocommit("looking for locked timers", connection -> {
-            String sql = storeContext.statements().chain("jdbc/plan-by-index", "append/read-blocked-timers");
-            try (PreparedStatement statement = connection.prepareStatement(sql)) {
-                return MultiResults.of(statement)
-                        .skip(1)
-                        .all(row -> new Blocked(
-                                new Key(row.getString("tenant"), row.getString("key")),
-                                TimerClaim.entity(row),
-                                row.getString("holder")));
-            }
-        });
+        return storeContext.callByIndex(
+                "looking for locked timers",
+                "append/read-blocked-timers",
+                call -> call.query(row -> new Blocked(
+                        new Key(row.getString("tenant"), row.getString("key")),
+                        TimerClaim.entity(row),
+                        row.getString("holder"))));
     }
 
     @Override
@@ -260,40 +249,30 @@ public final class PostgresTimers implements Timers<Connection> {
 
     @Override
     public boolean hasParkedCalls(String child) {
-        return storeContext.connectionRunner().autocommit("reading the parked events of " + child, connection -> {
-            try (NamedStatement call = storeContext.prepare(connection, "rebuild/has-parked-timer-calls")) {
-                call.add(child);
-                return call.results().any();
-            }
+        return storeContext.call("reading the parked events of " + child, "rebuild/has-parked-timer-calls", call -> {
+            call.add(child);
+            return call.queryAny();
         });
     }
 
     @Override
     public void postpone(List<Retry> retries) {
-        storeContext.connectionRunner().transaction("postponing timers", connection -> {
-            try (NamedStatement call =
-                    storeContext.prepare(connection, "jdbc/begin-engine", "append/postpone-timers")) {
-                call.add(storeContext.idleTimeout())
-                        .setTexts(
-                                "tenants", retries, retry -> retry.timer().key().tenant())
-                        .setTexts("keys", retries, retry -> retry.timer().key().name())
-                        .setTexts(
-                                "first_event_ids",
-                                retries,
-                                retry -> retry.timer()
-                                        .append()
-                                        .events()
-                                        .getFirst()
-                                        .id()
-                                        .toString())
-                        .setLongs(
-                                "delays_millis", retries, retry -> retry.delay().toMillis())
-                        .setCauses(
-                                "causes",
-                                retries,
-                                retry -> retry.cause() == null ? null : Causes.storable(retry.cause()));
-                return call.execute();
-            }
+        storeContext.engineTransaction("postponing timers", "append/postpone-timers", call -> {
+            call.setTexts("tenants", retries, retry -> retry.timer().key().tenant())
+                    .setTexts("keys", retries, retry -> retry.timer().key().name())
+                    .setTexts(
+                            "first_event_ids",
+                            retries,
+                            retry -> retry.timer()
+                                    .append()
+                                    .events()
+                                    .getFirst()
+                                    .id()
+                                    .toString())
+                    .setLongs("delays_millis", retries, retry -> retry.delay().toMillis())
+                    .setCauses(
+                            "causes", retries, retry -> retry.cause() == null ? null : Causes.storable(retry.cause()));
+            return call.execute();
         });
     }
 

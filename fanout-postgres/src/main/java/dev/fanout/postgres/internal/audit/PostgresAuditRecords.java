@@ -8,7 +8,6 @@ import dev.fanout.EntityRef;
 import dev.fanout.Event;
 import dev.fanout.internal.store.AuditRecords;
 import dev.fanout.internal.store.Causes;
-import dev.fanout.internal.store.FencedException;
 import dev.fanout.internal.store.Lease;
 import dev.fanout.internal.store.LogRecord;
 import dev.fanout.internal.store.Platform;
@@ -18,9 +17,8 @@ import dev.fanout.jdbc.internal.Parameters;
 import dev.fanout.postgres.internal.jdbc.EventRowMapper;
 import dev.fanout.postgres.internal.jdbc.SqlFailures;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
+import dev.fanout.postgres.internal.jdbc.StoreContext.Call;
 import dev.fanout.postgres.internal.jdbc.TransactionKeepAlive;
-import java.sql.Connection;
-import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -47,11 +45,6 @@ public final class PostgresAuditRecords implements AuditRecords {
     public PostgresAuditRecords(StoreContext storeContext, Platform platform) {
         this.storeContext = storeContext;
         this.platform = platform;
-    }
-
-    @FunctionalInterface
-    private interface Arguments {
-        Parameters addTo(Parameters parameters) throws SQLException;
     }
 
     @Override
@@ -86,7 +79,7 @@ public final class PostgresAuditRecords implements AuditRecords {
         return items.stream().map(text).toArray(String[]::new);
     }
 
-    private List<EntityState> states(String name, Arguments arguments) {
+    private List<EntityState> states(String name, Call<?> arguments) {
         return query(arguments, this::states, "jdbc/plan-by-index", "audit/plan-without-cache", name);
     }
 
@@ -129,8 +122,8 @@ public final class PostgresAuditRecords implements AuditRecords {
     @Override
     public boolean whileUnchanged(EntityState entity, Duration timeout, Callable<Boolean> work) throws Exception {
         return storeContext.connectionRunner().applicationTransaction("locking an entity for a repair", tx -> {
-            try (PreparedStatement statement = prepare(tx, "audit/lock-entity")) {
-                Parameters.of(statement)
+            try (NamedStatement statement = storeContext.prepare(tx, "audit/lock-entity")) {
+                statement
                         .add(Math.min(
                                 timeout.toMillis(), storeContext.idleLimit().toMillis()))
                         .add(entity.no())
@@ -164,26 +157,17 @@ public final class PostgresAuditRecords implements AuditRecords {
     @Override
     public Optional<Control> control(String audit) {
         // An idle audit polls this. It needs no planner settings, because the number of stored findings is capped.
-        return storeContext.connectionRunner().autocommit("reading the data of an audit", connection -> {
-            try (PreparedStatement statement = prepare(connection, "audit/read-audit")) {
-                Parameters.of(statement).add(audit);
-                return MultiResults.of(statement).all(AuditRows::control).stream()
-                        .findFirst();
-            }
+        return storeContext.call("reading the data of an audit", "audit/read-audit", call -> {
+            call.add(audit);
+            return call.queryFirst(AuditRows::control);
         });
     }
 
     @Override
     public void create(String audit, boolean shadow, Duration maxAge) {
-        storeContext.connectionRunner().transaction("storing an audit", connection -> {
-            try (PreparedStatement statement = prepare(connection, "jdbc/begin-engine", "audit/create-audit")) {
-                Parameters.of(statement)
-                        .add(storeContext.idleTimeout())
-                        .add(audit)
-                        .add(shadow)
-                        .add(maxAge.toMillis());
-                return statement.execute();
-            }
+        storeContext.engineTransaction("storing an audit", "audit/create-audit", call -> {
+            call.add(audit).add(shadow).add(maxAge.toMillis());
+            return call.execute();
         });
     }
 
@@ -215,14 +199,10 @@ public final class PostgresAuditRecords implements AuditRecords {
                         .setCauses("fields", found, PostgresAuditRecords::fields)
                         .setLongs("versions", found, Confirmed::version)
                         .set("audit", audit)
-                        .add(lease.resource())
-                        .add(lease.node())
-                        .add(lease.token());
+                        .addLease(lease);
                 return call.execute();
             } catch (SQLException e) {
-                if (SqlFailures.fenced(e)) {
-                    throw new FencedException(lease);
-                }
+                SqlFailures.throwIfFenced(e, lease);
                 throw e;
             }
         });
@@ -281,42 +261,35 @@ public final class PostgresAuditRecords implements AuditRecords {
     }
 
     /** Runs a durable transaction whose statement returns at most one number. */
-    private Optional<Long> change(String what, String name, Arguments arguments) {
+    private Optional<Long> change(String what, String name, Call<?> arguments) {
         return storeContext.connectionRunner().transaction(what, connection -> {
             try (NamedStatement call =
                     storeContext.prepare(connection, "jdbc/begin-engine", "jdbc/commit-durably", name)) {
-                arguments.addTo(call.add(storeContext.idleTimeout()));
-                return call.results().skip(3).all(row -> row.getLong(1)).stream()
-                        .findFirst();
+                call.add(storeContext.idleTimeout());
+                arguments.on(call);
+                return call.results().skip(3).first(row -> row.getLong(1));
             }
         });
     }
 
-    private <R> List<R> list(String name, Arguments arguments, MultiResults.Reader<R> reader) {
-        return query(name, arguments, rows -> {
-            List<R> all = new ArrayList<>();
-            while (rows.next()) {
-                all.add(reader.of(rows));
-            }
-            return all;
+    private <R> List<R> list(String name, Call<?> arguments, MultiResults.Reader<R> reader) {
+        return storeContext.callByIndex("reading the data of an audit", name, call -> {
+            arguments.on(call);
+            return call.query(reader);
         });
     }
 
-    private <R> R query(String name, Arguments arguments, MultiResults.Reader<R> reader) {
+    private <R> R query(String name, Call<?> arguments, MultiResults.Reader<R> reader) {
         return query(arguments, reader, "jdbc/plan-by-index", name);
     }
 
     /** Runs statements in one round trip, and reads the rows of the last. */
-    private <R> R query(Arguments arguments, MultiResults.Reader<R> reader, String... names) {
+    private <R> R query(Call<?> arguments, MultiResults.Reader<R> reader, String... names) {
         return storeContext.connectionRunner().autocommit("reading the data of an audit", connection -> {
             try (NamedStatement call = storeContext.prepare(connection, names)) {
-                arguments.addTo(call);
+                arguments.on(call);
                 return reader.of(call.results().skip(names.length - 1).rows());
             }
         });
-    }
-
-    private PreparedStatement prepare(Connection connection, String... names) throws SQLException {
-        return connection.prepareStatement(storeContext.statements().chain(names));
     }
 }

@@ -12,13 +12,7 @@ import java.sql.Types;
  * Increments a node's heartbeat counter and publishes its relays' last poll times. Uses a dedicated connection, so that
  * the node keeps its leases when handlers exhaust the pool. Falls back to the pool if there are no direct connections.
  */
-final class Heartbeat implements AutoCloseable {
-
-    private final StoreContext storeContext;
-
-    Heartbeat(StoreContext storeContext) {
-        this.storeContext = storeContext;
-    }
+record Heartbeat(StoreContext storeContext) implements AutoCloseable {
 
     boolean beat(long node) {
         storeContext.heartbeatStarted();

@@ -2,11 +2,10 @@
 package dev.fanout.postgres.internal.cluster;
 
 import dev.fanout.internal.store.PendingChanges;
-import dev.fanout.jdbc.internal.MultiResults;
+import dev.fanout.jdbc.internal.NamedStatement;
 import dev.fanout.jdbc.internal.Parameters;
 import dev.fanout.postgres.internal.jdbc.PipelinedTransactions;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
-import java.sql.PreparedStatement;
 import java.util.List;
 
 /** Probes and bounds the table {@code document_change}. */
@@ -25,12 +24,9 @@ public final class PostgresDocumentChanges implements PendingChanges {
     @Override
     public boolean exist(String definition) {
         String what = "looking for changes of documents";
-        List<Boolean> found = storeContext.connectionRunner().autocommit(what, connection -> {
-            try (PreparedStatement statement =
-                    connection.prepareStatement(storeContext.statements().get(PROBE))) {
-                Parameters.of(statement).add(definition);
-                return MultiResults.of(statement).all(row -> row.getBoolean(1));
-            }
+        List<Boolean> found = storeContext.call(what, PROBE, call -> {
+            call.add(definition);
+            return call.query(row -> row.getBoolean(1));
         });
         return found.isEmpty() ? inReadCommitted(what, PROBE, definition) : found.getFirst();
     }
@@ -42,13 +38,12 @@ public final class PostgresDocumentChanges implements PendingChanges {
 
     private boolean inReadCommitted(String what, String query, String... arguments) {
         return transactions.run(what, (connection, opening, openingResults) -> {
-            String sql = storeContext.statements().chain(opening, query);
-            try (PreparedStatement statement = connection.prepareStatement(sql)) {
-                Parameters parameters = Parameters.of(statement).add(storeContext.idleTimeout());
+            try (NamedStatement call = storeContext.prepare(connection, opening, query)) {
+                Parameters parameters = call.add(storeContext.idleTimeout());
                 for (String argument : arguments) {
                     parameters.add(argument);
                 }
-                return MultiResults.of(statement)
+                return call.results()
                         .skip(openingResults)
                         .all(row -> row.getBoolean(1))
                         .getFirst();

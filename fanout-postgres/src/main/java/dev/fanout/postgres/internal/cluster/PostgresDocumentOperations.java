@@ -10,12 +10,12 @@ import dev.fanout.internal.store.DocumentWatch;
 import dev.fanout.internal.store.RebuildRecords;
 import dev.fanout.internal.store.Withdrawals;
 import dev.fanout.jdbc.internal.MultiResults;
-import dev.fanout.jdbc.internal.Parameters;
+import dev.fanout.jdbc.internal.NamedStatement;
 import dev.fanout.postgres.internal.jdbc.EventRowMapper;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
+import dev.fanout.postgres.internal.jdbc.StoreContext.Call;
 import dev.fanout.postgres.internal.rebuild.RebuildTransitions;
 import java.sql.Connection;
-import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -37,11 +37,6 @@ public final class PostgresDocumentOperations implements DocumentOperations {
     @Override
     public Withdrawals withdrawals() {
         return withdrawals;
-    }
-
-    @FunctionalInterface
-    private interface Arguments {
-        Parameters addTo(Parameters parameters) throws SQLException;
     }
 
     @Override
@@ -112,13 +107,10 @@ public final class PostgresDocumentOperations implements DocumentOperations {
                         EventRowMapper.instant(row.getLong("retry_at"))));
     }
 
-    private <R> List<R> read(String name, Arguments arguments, MultiResults.Reader<R> reader) {
-        return storeContext.connectionRunner().autocommit("reading the state of documents", connection -> {
-            String sql = storeContext.statements().chain("jdbc/plan-by-index", name);
-            try (PreparedStatement statement = connection.prepareStatement(sql)) {
-                arguments.addTo(Parameters.of(statement));
-                return MultiResults.of(statement).skip(1).all(reader);
-            }
+    private <R> List<R> read(String name, Call<?> arguments, MultiResults.Reader<R> reader) {
+        return storeContext.callByIndex("reading the state of documents", name, call -> {
+            arguments.on(call);
+            return call.query(reader);
         });
     }
 
@@ -170,11 +162,11 @@ public final class PostgresDocumentOperations implements DocumentOperations {
     }
 
     /** Runs the first statement of a durable transaction, which returns one number. */
-    private long call(Connection connection, String name, Arguments arguments) throws SQLException {
-        String sql = storeContext.statements().chain("jdbc/begin-engine", "jdbc/commit-durably", name);
-        try (PreparedStatement statement = connection.prepareStatement(sql)) {
-            arguments.addTo(Parameters.of(statement).add(storeContext.idleTimeout()));
-            return MultiResults.of(statement).skip(3).number();
+    private long call(Connection connection, String name, Call<?> arguments) throws SQLException {
+        try (NamedStatement call = storeContext.prepare(connection, "jdbc/begin-engine", "jdbc/commit-durably", name)) {
+            call.add(storeContext.idleTimeout());
+            arguments.on(call);
+            return call.results().skip(3).number();
         }
     }
 }

@@ -5,7 +5,6 @@ import dev.fanout.EntityRef;
 import dev.fanout.internal.store.FailureFacts;
 import dev.fanout.internal.store.Lag.Failed;
 import dev.fanout.internal.store.Layout.Attachment;
-import dev.fanout.jdbc.internal.NamedStatement;
 import dev.fanout.postgres.internal.jdbc.PipelinedTransactions;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
 import java.sql.ResultSet;
@@ -22,7 +21,7 @@ public record PostgresFailureFacts(StoreContext context) implements FailureFacts
     public void failed(List<Failure> failures) {
         List<Failed> texts = failures.stream().map(Failure::failed).toList();
         new PipelinedTransactions(context.connectionRunner()).run("storing failures", (connection, opening, _) -> {
-            try (var call = context.statements().prepare(connection, opening, "cluster/store-failure-facts")) {
+            try (var call = context.prepare(connection, opening, "cluster/store-failure-facts")) {
                 call.add(context.idleTimeout())
                         .setInts("attachments", texts, Failed::attachment)
                         .setInts("partitions", texts, Failed::partition)
@@ -51,15 +50,12 @@ public record PostgresFailureFacts(StoreContext context) implements FailureFacts
 
     @Override
     public List<Failure> read(Attachment attachment) {
-        return context.connectionRunner().autocommit("reading the failures of " + attachment.child(), connection -> {
-            try (NamedStatement call = context.statements().prepare(connection, "cluster/read-failure-facts")) {
-                call.set("attachment", attachment.no());
-                return call.results()
-                        .all(row -> new Failure(
-                                new Failed(attachment.no(), row.getInt("partition"), row.getString("cause")),
-                                Kind.valueOf(row.getString("kind")),
-                                row.getString("id") == null ? null : event(row)));
-            }
+        return context.call("reading the failures of " + attachment.child(), "cluster/read-failure-facts", call -> {
+            call.set("attachment", attachment.no());
+            return call.query(row -> new Failure(
+                    new Failed(attachment.no(), row.getInt("partition"), row.getString("cause")),
+                    Kind.valueOf(row.getString("kind")),
+                    row.getString("id") == null ? null : event(row)));
         });
     }
 

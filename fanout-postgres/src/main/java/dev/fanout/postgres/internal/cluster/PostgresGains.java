@@ -23,7 +23,7 @@ public record PostgresGains(StoreContext context) implements Gains {
     @Override
     public Map<String, List<Gain>> of(Collection<String> children) {
         return context.connectionRunner().autocommit("reading the gains of children", connection -> {
-            try (NamedStatement call = context.statements().prepare(connection, "rebuild/read-gains")) {
+            try (NamedStatement call = context.prepare(connection, "rebuild/read-gains")) {
                 call.set("children", connection.createArrayOf("text", children.toArray()));
                 Map<String, List<Gain>> gains = new HashMap<>();
                 try (ResultSet row = call.executeQuery()) {
@@ -52,7 +52,7 @@ public record PostgresGains(StoreContext context) implements Gains {
     public Batch read(String child, long gain, int stream, long after, int limit, @Nullable Passed passed) {
         Place backfill = passed == null ? null : passed.backfill();
         return context.connectionRunner().autocommit("looking for events that a child lacks", connection -> {
-            try (NamedStatement call = context.statements().prepare(connection, "rebuild/read-gained-types")) {
+            try (NamedStatement call = context.prepare(connection, "rebuild/read-gained-types")) {
                 call.set("child", child).set("gain", gain).set("stream", stream);
                 call.set("after_seq", after).set("limit", limit).set("limited", passed != null);
                 call.set(
@@ -77,18 +77,16 @@ public record PostgresGains(StoreContext context) implements Gains {
 
     @Override
     public void settle(int attachment, long gain, @Nullable String checked, List<Problem> problems) {
-        context.connectionRunner().<Boolean, RuntimeException>transaction("ending the check of a gain", tx -> {
-            try (NamedStatement call = context.statements().prepare(tx, "jdbc/begin-open")) {
-                call.execute();
-            }
-            try (NamedStatement call = context.statements().prepare(tx, "rebuild/settle-gain")) {
+        context.connectionRunner().transaction("ending the check of a gain", tx -> {
+            context.run(tx, "jdbc/begin-open");
+            try (NamedStatement call = context.prepare(tx, "rebuild/settle-gain")) {
                 call.set("attachment", attachment).set("gain", gain).set("checked", checked);
                 if (call.executeUpdate() == 0) {
                     return false;
                 }
             }
             for (Problem problem : problems) {
-                try (NamedStatement call = context.statements().prepare(tx, "cluster/report-problem")) {
+                try (NamedStatement call = context.prepare(tx, "cluster/report-problem")) {
                     PostgresLagStore.report(call, problem, ProblemKind.UNTIL_RESOLVED);
                 }
             }

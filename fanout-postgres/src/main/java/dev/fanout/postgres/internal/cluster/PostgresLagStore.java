@@ -216,9 +216,9 @@ public final class PostgresLagStore implements Lag {
     @Override
     public List<TableSize> tableSizes() {
         return connectionRunner.autocommit("reading the table sizes", connection -> {
-            String sql = statements.chain("cluster/limit-lock-wait", "cluster/read-table-sizes");
-            try (PreparedStatement statement = connection.prepareStatement(sql)) {
-                return MultiResults.of(statement).skip(1).all(PostgresLagStore::tableSize);
+            try (NamedStatement call =
+                    statements.prepare(connection, "cluster/limit-lock-wait", "cluster/read-table-sizes")) {
+                return call.results().skip(1).all(PostgresLagStore::tableSize);
             }
         });
     }
@@ -255,7 +255,7 @@ public final class PostgresLagStore implements Lag {
             case DOCUMENT_CHILD -> run("cluster/accept-late-children", kind.id(), subject);
             case QUEUE_LOST_RECORDS -> run("queue/accept-lost-records", subject);
             case EVENTS_NOT_ROUTED -> {
-                if (holds("cluster/may-accept", call -> {})) {
+                if (holds("cluster/may-accept", call -> call)) {
                     run("cluster/accept-unrouted", kind.id(), subject);
                 }
             }
@@ -271,49 +271,39 @@ public final class PostgresLagStore implements Lag {
 
     @Override
     public List<String> reportUnrouted(Problem problem, Set<String> entityTypes) {
-        return new PipelinedTransactions(storeContext.connectionRunner())
-                .run("reporting a problem", (connection, opening, openingResults) -> {
-                    try (NamedStatement call =
-                            storeContext.statements().prepare(connection, opening, "cluster/report-unrouted")) {
-                        call.add(storeContext.idleTimeout());
-                        call.set("kind", problem.kind())
-                                .setCause("subject", problem.subject())
-                                .set("severity", problem.severity().name())
-                                .setCause("cause", Causes.storable(problem.cause()))
-                                .setCause("remedy", Causes.storable(problem.remedy()))
-                                .set("types", connection.createArrayOf("text", entityTypes.toArray()));
-                        return call.results()
-                                .skip(openingResults)
-                                .all(row -> List.of((String[]) row.getArray(1).getArray()))
-                                .getFirst();
-                    }
-                });
-    }
-
-    private interface Binder {
-        void bind(NamedStatement call) throws SQLException;
-    }
-
-    private boolean holds(String query, Binder binder) {
-        return storeContext.connectionRunner().autocommit("reading accepted losses", connection -> {
-            try (NamedStatement call = storeContext.statements().prepare(connection, query)) {
-                binder.bind(call);
-                return call.results().all(row -> row.getBoolean(1)).contains(true);
+        return transactions.run("reporting a problem", (connection, opening, openingResults) -> {
+            try (NamedStatement call = storeContext.prepare(connection, opening, "cluster/report-unrouted")) {
+                call.add(storeContext.idleTimeout());
+                call.set("kind", problem.kind())
+                        .setCause("subject", problem.subject())
+                        .set("severity", problem.severity().name())
+                        .setCause("cause", Causes.storable(problem.cause()))
+                        .setCause("remedy", Causes.storable(problem.remedy()))
+                        .set("types", connection.createArrayOf("text", entityTypes.toArray()));
+                return call.results()
+                        .skip(openingResults)
+                        .all(row -> List.of((String[]) row.getArray(1).getArray()))
+                        .getFirst();
             }
         });
     }
 
+    private boolean holds(String query, StoreContext.Call<?> binder) {
+        return storeContext.call("reading accepted losses", query, call -> {
+            binder.on(call);
+            return call.query(row -> row.getBoolean(1)).contains(true);
+        });
+    }
+
     private void run(String name, String... arguments) {
-        new PipelinedTransactions(storeContext.connectionRunner())
-                .run("accepting a loss", (connection, opening, openingResults) -> {
-                    try (PreparedStatement statement = connection.prepareStatement(
-                            storeContext.statements().chain(opening, name))) {
-                        Parameters parameters = Parameters.of(statement).add(storeContext.idleTimeout());
-                        for (String argument : arguments) {
-                            parameters.addCause(argument);
-                        }
-                        return statement.execute();
-                    }
-                });
+        transactions.run("accepting a loss", (connection, opening, openingResults) -> {
+            try (NamedStatement call = storeContext.prepare(connection, opening, name)) {
+                Parameters parameters = call.add(storeContext.idleTimeout());
+                for (String argument : arguments) {
+                    parameters.addCause(argument);
+                }
+                return call.execute();
+            }
+        });
     }
 }

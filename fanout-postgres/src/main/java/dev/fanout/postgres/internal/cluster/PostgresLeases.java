@@ -15,12 +15,10 @@ import dev.fanout.postgres.internal.jdbc.StoreContext;
 import dev.fanout.postgres.internal.schema.KnownMigrations;
 import java.sql.Array;
 import java.sql.Connection;
-import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.time.OffsetDateTime;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -73,13 +71,10 @@ public final class PostgresLeases implements Leases, AutoCloseable {
         storeContext.relayPollTimes().retain(lane -> false);
         connectionRunner.requireNoCopy(false);
         return connectionRunner.autocommit("joining as a node", connection -> {
-            try (PreparedStatement statement = connection.prepareStatement(statements.get("cluster/join-node"))) {
+            try (NamedStatement call = statements.prepare(connection, "cluster/join-node")) {
                 Array names = connection.createArrayOf("text", children.toArray());
-                statement.setString(1, name);
-                statement.setLong(2, leaseLength.toMillis());
-                statement.setArray(3, names);
-                statement.setInt(4, KnownMigrations.latest());
-                try (ResultSet row = statement.executeQuery()) {
+                call.addAll(name, leaseLength.toMillis(), names, KnownMigrations.latest());
+                try (ResultSet row = call.executeQuery()) {
                     row.next();
                     LocalNodes.add(row.getObject(2, OffsetDateTime.class).toInstant());
                     lastJoined = row.getLong(1);
@@ -98,13 +93,9 @@ public final class PostgresLeases implements Leases, AutoCloseable {
     public void knows(long node, Set<String> children) {
         String channel = storeContext.channelNames().released();
         heartbeat.run("storing a node's children", connection -> {
-            try (PreparedStatement statement =
-                    connection.prepareStatement(statements.get("cluster/set-node-children"))) {
-                statement.setArray(1, connection.createArrayOf("text", children.toArray()));
-                statement.setLong(2, node);
-                statement.setString(3, channel);
-                return statement.execute();
-            }
+            Array names = connection.createArrayOf("text", children.toArray());
+            statements.run(connection, "cluster/set-node-children", names, node, channel);
+            return true;
         });
     }
 
@@ -165,17 +156,10 @@ public final class PostgresLeases implements Leases, AutoCloseable {
 
     @Override
     public Map<Long, Integer> schemaVersions() {
-        return connectionRunner.autocommit("reading the versions of nodes", connection -> {
-            try (PreparedStatement statement =
-                            connection.prepareStatement(statements.get("cluster/read-node-versions"));
-                    ResultSet rows = statement.executeQuery()) {
-                Map<Long, Integer> versions = new HashMap<>();
-                while (rows.next()) {
-                    versions.put(rows.getLong(1), rows.getInt(2));
-                }
-                return versions;
-            }
-        });
+        return storeContext.call(
+                "reading the versions of nodes",
+                "cluster/read-node-versions",
+                call -> call.results().toMap(row -> row.getLong(1), row -> row.getInt(2)));
     }
 
     private Survey survey(ResultSet rows) throws SQLException {
@@ -213,21 +197,19 @@ public final class PostgresLeases implements Leases, AutoCloseable {
     }
 
     private Optional<Lease> tryToTake(String resource, long seen, long node) {
-        OptionalLong token = connectionRunner.transaction("taking " + resource, connection -> {
+        return connectionRunner.transaction("taking " + resource, connection -> {
             begin(connection);
             try (NamedStatement call = statements.prepare(connection, "cluster/take-lease")) {
                 call.set("node", node).set("resource", resource).set("seen_token", seen);
-                return firstLong(call.executeQuery());
+                return call.queryFirst(row -> new Lease(resource, node, row.getLong(1)));
             }
         });
-        return token.isPresent() ? Optional.of(new Lease(resource, node, token.getAsLong())) : Optional.empty();
     }
 
     private void begin(Connection connection) throws SQLException {
-        String begin = statements.chain("jdbc/begin-engine", "cluster/limit-lock-wait");
-        try (PreparedStatement statement = connection.prepareStatement(begin)) {
-            statement.setString(1, storeContext.idleTimeout());
-            statement.execute();
+        try (NamedStatement call = statements.prepare(connection, "jdbc/begin-engine", "cluster/limit-lock-wait")) {
+            call.add(storeContext.idleTimeout());
+            call.execute();
         }
     }
 
@@ -237,13 +219,12 @@ public final class PostgresLeases implements Leases, AutoCloseable {
 
     private void terminateBlockers(String resource) {
         connectionRunner.autocommit("terminating sessions that block " + resource, connection -> {
-            try (PreparedStatement statement =
-                    connection.prepareStatement(statements.get("cluster/terminate-lease-blockers"))) {
-                statement.setString(1, resource);
-                return firstLong(statement.executeQuery());
+            try (NamedStatement call = statements.prepare(connection, "cluster/terminate-lease-blockers")) {
+                call.add(resource);
+                return call.execute();
             } catch (SQLException e) {
                 if (SqlFailures.forbidden(e)) {
-                    return OptionalLong.empty();
+                    return false;
                 }
                 throw e;
             }
@@ -253,34 +234,19 @@ public final class PostgresLeases implements Leases, AutoCloseable {
     @Override
     public void release(Lease lease) {
         String channel = storeContext.channelNames().released();
-        connectionRunner.autocommit("releasing " + lease.resource(), connection -> {
-            try (PreparedStatement statement = connection.prepareStatement(statements.get("cluster/release-lease"))) {
-                statement.setString(1, lease.resource());
-                statement.setLong(2, lease.node());
-                statement.setLong(3, lease.token());
-                statement.setString(4, channel);
-                return statement.execute();
-            }
+        storeContext.call("releasing " + lease.resource(), "cluster/release-lease", call -> {
+            call.addLease(lease).add(channel);
+            return call.execute();
         });
     }
 
     @Override
     public void remove(long node) {
         String channel = storeContext.channelNames().released();
-        connectionRunner.autocommit("removing node " + node, connection -> {
-            try (PreparedStatement statement = connection.prepareStatement(statements.get("cluster/remove-node"))) {
-                statement.setLong(1, node);
-                statement.setLong(2, node);
-                statement.setString(3, channel);
-                return statement.execute();
-            }
+        storeContext.call("removing node " + node, "cluster/remove-node", call -> {
+            call.add(node).add(node).add(channel);
+            return call.execute();
         });
-    }
-
-    private static OptionalLong firstLong(ResultSet rows) throws SQLException {
-        try (rows) {
-            return rows.next() ? OptionalLong.of(rows.getLong(1)) : OptionalLong.empty();
-        }
     }
 
     /** Closes the heartbeat's connection. */
@@ -291,31 +257,20 @@ public final class PostgresLeases implements Leases, AutoCloseable {
 
     @Override
     public Crashes crashes(Lease lease) {
-        return storeContext.connectionRunner().autocommit("reading the crashes of " + lease.resource(), connection -> {
-            try (NamedStatement call = storeContext.statements().prepare(connection, "cluster/read-crashes")) {
-                call.set("resource", lease.resource());
-                ResultSet row = call.executeQuery();
-                return row.next()
-                        ? new Crashes(row.getInt(1), List.of((String[])
-                                row.getArray(2).getArray()))
-                        : Crashes.NONE;
-            }
+        return storeContext.call("reading the crashes of " + lease.resource(), "cluster/read-crashes", call -> {
+            call.set("resource", lease.resource());
+            return call.queryFirst(row -> new Crashes(
+                            row.getInt(1), List.of((String[]) row.getArray(2).getArray())))
+                    .orElse(Crashes.NONE);
         });
     }
 
     @Override
     public void openNote(Lease lease, String event) {
-        boolean owned = storeContext
-                .connectionRunner()
-                .autocommit("noting a call of " + lease.resource(), connection -> {
-                    try (NamedStatement call =
-                            storeContext.statements().prepare(connection, "cluster/open-crash-note")) {
-                        call.set("resource", lease.resource())
-                                .set("token", lease.token())
-                                .set("event", event);
-                        return call.results().any();
-                    }
-                });
+        boolean owned = storeContext.call("noting a call of " + lease.resource(), "cluster/open-crash-note", call -> {
+            call.set("resource", lease.resource()).set("token", lease.token()).set("event", event);
+            return call.queryAny();
+        });
         if (!owned) {
             throw new FencedException(lease);
         }
@@ -323,24 +278,20 @@ public final class PostgresLeases implements Leases, AutoCloseable {
 
     @Override
     public void closeNote(Lease lease, String event, int crashes) {
-        storeContext.connectionRunner().autocommit("closing a note of " + lease.resource(), connection -> {
-            try (NamedStatement call = storeContext.statements().prepare(connection, "cluster/close-crash-note")) {
-                call.set("resource", lease.resource())
-                        .set("token", lease.token())
-                        .set("event", event)
-                        .set("crashes", crashes);
-                return call.results().any();
-            }
+        storeContext.call("closing a note of " + lease.resource(), "cluster/close-crash-note", call -> {
+            call.set("resource", lease.resource())
+                    .set("token", lease.token())
+                    .set("event", event)
+                    .set("crashes", crashes);
+            return call.queryAny();
         });
     }
 
     @Override
     public void resetDeaths(Lease lease) {
-        storeContext.connectionRunner().autocommit("resetting the deaths of " + lease.resource(), connection -> {
-            try (NamedStatement call = storeContext.statements().prepare(connection, "cluster/reset-deaths")) {
-                call.set("resource", lease.resource()).set("token", lease.token());
-                return call.results().any();
-            }
+        storeContext.call("resetting the deaths of " + lease.resource(), "cluster/reset-deaths", call -> {
+            call.set("resource", lease.resource()).set("token", lease.token());
+            return call.queryAny();
         });
     }
 }

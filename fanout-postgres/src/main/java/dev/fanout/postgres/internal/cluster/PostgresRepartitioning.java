@@ -13,7 +13,6 @@ import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
@@ -40,9 +39,11 @@ public final class PostgresRepartitioning implements Repartitioning {
     @Override
     public boolean repartition(String name, int partitions) {
         String channel = storeContext.channelNames().released();
-        return connectionRunner.<Boolean, RuntimeException>transaction("repartitioning " + name, connection -> {
+        return connectionRunner.transaction("repartitioning " + name, connection -> {
             // All streams, because a rebuild further down locks only its own stream.
-            execute(connection, statements.chain("jdbc/begin-open", "topology/lock-all-streams"));
+            statements
+                    .prepare(connection, "jdbc/begin-open", "topology/lock-all-streams")
+                    .run();
             Layout layout = layout(connection);
             Layout.Stream stream = layout.stream(name)
                     .orElseThrow(() -> new IllegalArgumentException("stream '" + name
@@ -67,25 +68,22 @@ public final class PostgresRepartitioning implements Repartitioning {
 
     @Override
     public void storeKeepsOrder(Map<Integer, Boolean> declared) {
-        connectionRunner.autocommit("storing the declared order", connection -> {
-            try (NamedStatement call = statements.prepare(connection, "cluster/store-keeps-order")) {
-                call.setInts("attachments", List.copyOf(declared.keySet()), no -> no)
-                        .setInts(
-                                "keeping",
-                                declared.keySet().stream().filter(declared::get).toList(),
-                                no -> no);
-                return call.execute();
-            }
+        storeContext.call("storing the declared order", "cluster/store-keeps-order", call -> {
+            call.setInts("attachments", declared.keySet(), no -> no)
+                    .setInts(
+                            "keeping",
+                            declared.keySet().stream().filter(declared::get).toList(),
+                            no -> no);
+            return call.execute();
         });
     }
 
     @Override
     public Set<Integer> keepingOrder() {
-        return connectionRunner.autocommit("reading the declared order", connection -> {
-            try (NamedStatement call = statements.prepare(connection, "cluster/read-keeps-order")) {
-                return Set.copyOf(call.results().all(row -> row.getInt("no")));
-            }
-        });
+        return storeContext.call(
+                "reading the declared order",
+                "cluster/read-keeps-order",
+                call -> Set.copyOf(call.query(row -> row.getInt("no"))));
     }
 
     /** Reads the layout from a survey, which includes the running rebuilds. */
@@ -107,7 +105,7 @@ public final class PostgresRepartitioning implements Repartitioning {
             return false;
         }
         String channel = storeContext.channelNames().released();
-        return connectionRunner.<Boolean, RuntimeException>transaction(what, connection -> {
+        return connectionRunner.transaction(what, connection -> {
             lockBarrier(connection, attachment, set);
             if (!isAtBarrier(connection, attachment, set, true)) {
                 return false;
@@ -133,7 +131,7 @@ public final class PostgresRepartitioning implements Repartitioning {
                 call.set("attachment", attachment.no())
                         .set("set_index", set)
                         .set("partition", partition)
-                        .set("busy", busy.stream().mapToLong(Long::longValue).toArray())
+                        .setLongs("busy", busy, Long::longValue)
                         .set("resource", lease.resource())
                         .set("token", lease.token())
                         .set("node", lease.node());
@@ -150,9 +148,7 @@ public final class PostgresRepartitioning implements Repartitioning {
                     .set("epoch", attachment.epoch())
                     .set("set_index", set)
                     .set("with_requests", withRequests);
-            try (ResultSet row = call.results().skip(1).rows()) {
-                return row.next() && row.getBoolean(1);
-            }
+            return call.results().skip(1).isTrue();
         }
     }
 
@@ -173,12 +169,6 @@ public final class PostgresRepartitioning implements Repartitioning {
                     .set("epoch", attachment.epoch())
                     .set("set_index", set);
             return call.results().all(row -> row.getString(1)).getFirst();
-        }
-    }
-
-    private static void execute(Connection connection, String sql) throws SQLException {
-        try (PreparedStatement statement = connection.prepareStatement(sql)) {
-            statement.execute();
         }
     }
 }

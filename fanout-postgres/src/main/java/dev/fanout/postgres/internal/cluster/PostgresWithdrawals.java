@@ -6,9 +6,9 @@ import dev.fanout.Payload;
 import dev.fanout.internal.store.Layout.Attachment;
 import dev.fanout.internal.store.Withdrawals;
 import dev.fanout.jdbc.internal.MultiResults;
-import dev.fanout.jdbc.internal.NamedStatement;
 import dev.fanout.jdbc.internal.Parameters;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
+import dev.fanout.postgres.internal.jdbc.StoreContext.Call;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Collection;
@@ -18,7 +18,6 @@ import java.util.Map;
 import java.util.OptionalInt;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.stream.Collectors;
 
 /** Stores withdrawals, and caches which entity types are documents. */
 final class PostgresWithdrawals implements Withdrawals {
@@ -29,11 +28,6 @@ final class PostgresWithdrawals implements Withdrawals {
     private record CachedStream(OptionalInt no, long readAt) {}
 
     private record Holder(long entityNo, long instance, long version) {}
-
-    @FunctionalInterface
-    private interface Binder {
-        void bind(Parameters to) throws SQLException;
-    }
 
     private final StoreContext storeContext;
     private final Map<String, CachedStream> streams = new ConcurrentHashMap<>();
@@ -77,12 +71,10 @@ final class PostgresWithdrawals implements Withdrawals {
 
     @Override
     public Map<Long, Long> held(Attachment child, Collection<Long> entities) {
-        return read(
-                        "cluster/read-held-documents",
-                        documents(child, entities),
-                        row -> Map.entry(row.getLong(1), row.getLong(2)))
-                .stream()
-                .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue));
+        return storeContext.callByIndex("reading the withdrawals of documents", "cluster/read-held-documents", call -> {
+            documents(child, entities).on(call);
+            return call.results().toMap(row -> row.getLong(1), row -> row.getLong(2));
+        });
     }
 
     @Override
@@ -100,19 +92,15 @@ final class PostgresWithdrawals implements Withdrawals {
         return holders;
     }
 
-    private static Binder documents(Attachment child, Collection<Long> entities) {
+    private static Call<?> documents(Attachment child, Collection<Long> entities) {
         return to -> to.set("attachment", child.no()).setLongs("entities", entities, Long::longValue);
     }
 
     @Override
     public void add(Collection<Withdrawal> withdrawals) {
-        storeContext.connectionRunner().transaction("withdrawing documents", connection -> {
-            try (NamedStatement statement =
-                    storeContext.prepare(connection, "jdbc/begin-engine", "cluster/add-withdrawals")) {
-                statement.add(storeContext.idleTimeout());
-                bind(statement, withdrawals);
-                return statement.execute();
-            }
+        storeContext.engineTransaction("withdrawing documents", "cluster/add-withdrawals", statement -> {
+            bind(statement, withdrawals);
+            return statement.execute();
         });
     }
 
@@ -122,8 +110,8 @@ final class PostgresWithdrawals implements Withdrawals {
         return Set.copyOf(read("cluster/find-withdrawals", to -> bind(to, all), row -> all.get(row.getInt(1) - 1)));
     }
 
-    private static void bind(Parameters to, Collection<Withdrawal> all) throws SQLException {
-        to.setTexts("kinds", all, one -> one.reader().kind())
+    private static Parameters bind(Parameters to, Collection<Withdrawal> all) throws SQLException {
+        return to.setTexts("kinds", all, one -> one.reader().kind())
                 .setLongs("readers", all, one -> one.reader().no())
                 .setTexts("tenants", all, one -> one.entity().tenant())
                 .setTexts("types", all, one -> one.entity().type())
@@ -131,12 +119,10 @@ final class PostgresWithdrawals implements Withdrawals {
                 .setLongs("versions", all, Withdrawal::version);
     }
 
-    private <R> List<R> read(String name, Binder binder, MultiResults.Reader<R> reader) {
-        return storeContext.connectionRunner().autocommit("reading the withdrawals of documents", connection -> {
-            try (NamedStatement statement = storeContext.prepare(connection, "jdbc/plan-by-index", name)) {
-                binder.bind(statement);
-                return statement.results().skip(1).all(reader);
-            }
+    private <R> List<R> read(String name, Call<?> binder, MultiResults.Reader<R> reader) {
+        return storeContext.callByIndex("reading the withdrawals of documents", name, statement -> {
+            binder.on(statement);
+            return statement.query(reader);
         });
     }
 }

@@ -18,13 +18,11 @@ public record PostgresEventOutcomes(StoreContext context) implements EventOutcom
 
     @Override
     public List<EventOutcome> outcomes(Attachment attachment, long entityNo) {
-        return context.connectionRunner().autocommit("reading the outcomes of events", connection -> {
-            try (NamedStatement call = context.prepare(connection, "jdbc/plan-by-index", "cursor/read-outcomes")) {
-                call.set("attachment", attachment.no())
-                        .set("epoch", attachment.epoch())
-                        .set("entity", entityNo);
-                return call.results().skip(1).all(PostgresEventOutcomes::outcome);
-            }
+        return context.callByIndex("reading the outcomes of events", "cursor/read-outcomes", call -> {
+            call.set("attachment", attachment.no())
+                    .set("epoch", attachment.epoch())
+                    .set("entity", entityNo);
+            return call.query(PostgresEventOutcomes::outcome);
         });
     }
 
@@ -40,29 +38,23 @@ public record PostgresEventOutcomes(StoreContext context) implements EventOutcom
 
     @Override
     public List<Fallback> fallbacks(Attachment attachment, Position before, int limit) {
-        return context.connectionRunner().autocommit("listing fallbacks", connection -> {
-            try (NamedStatement call = context.prepare(connection, "jdbc/plan-by-index", "cursor/page-fallbacks")) {
-                call.set("attachment", attachment.no())
-                        .set("before_at", before.parkedAt().toString())
-                        .set("before_entity", before.entityNo())
-                        .set("limit", limit);
-                return call.results()
-                        .skip(1)
-                        .all(row -> new Fallback(
-                                new EntityRef(row.getString(8), row.getString(9), row.getString(10)),
-                                new Position(EventRowMapper.instant(row.getLong(5)), row.getLong(7)),
-                                outcome(row)));
-            }
+        return context.callByIndex("listing fallbacks", "cursor/page-fallbacks", call -> {
+            call.set("attachment", attachment.no())
+                    .set("before_at", before.parkedAt().toString())
+                    .set("before_entity", before.entityNo())
+                    .set("limit", limit);
+            return call.query(row -> new Fallback(
+                    new EntityRef(row.getString(8), row.getString(9), row.getString(10)),
+                    new Position(EventRowMapper.instant(row.getLong(5)), row.getLong(7)),
+                    outcome(row)));
         });
     }
 
     @Override
     public long countFallbacks(Attachment attachment, int limit) {
-        return context.connectionRunner().autocommit("counting fallbacks", connection -> {
-            try (NamedStatement call = context.prepare(connection, "jdbc/plan-by-index", "cursor/count-fallbacks")) {
-                call.set("attachment", attachment.no()).set("limit", limit);
-                return call.results().skip(1).number();
-            }
+        return context.callByIndex("counting fallbacks", "cursor/count-fallbacks", call -> {
+            call.set("attachment", attachment.no()).set("limit", limit);
+            return call.results().number();
         });
     }
 

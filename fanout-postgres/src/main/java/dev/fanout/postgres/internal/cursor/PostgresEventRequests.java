@@ -34,17 +34,14 @@ public record PostgresEventRequests(StoreContext context) implements EventReques
 
     @Override
     public List<Request> requests(Attachment attachment) {
-        return context.connectionRunner().autocommit("reading the discards of events", connection -> {
-            try (NamedStatement call = context.prepare(connection, "cursor/read-discards")) {
-                call.set("attachment", attachment.no()).set("epoch", attachment.epoch());
-                return call.results()
-                        .all(row -> new Request(
-                                row.getLong(1),
-                                new EntityRef(row.getString(2), row.getString(3), row.getString(4)),
-                                row.getLong(5),
-                                row.getInt(6),
-                                row.getBoolean(7)));
-            }
+        return context.call("reading the discards of events", "cursor/read-discards", call -> {
+            call.set("attachment", attachment.no()).set("epoch", attachment.epoch());
+            return call.query(row -> new Request(
+                    row.getLong(1),
+                    new EntityRef(row.getString(2), row.getString(3), row.getString(4)),
+                    row.getLong(5),
+                    row.getInt(6),
+                    row.getBoolean(7)));
         });
     }
 
@@ -82,21 +79,16 @@ public record PostgresEventRequests(StoreContext context) implements EventReques
 
     @Override
     public boolean accept(Lease lease, Attachment attachment, Request request) {
-        return context.connectionRunner().autocommit("accepting the discard of an event", connection -> {
-            try (NamedStatement call = context.prepare(connection, "cursor/accept-discard")) {
-                call.set("resource", lease.resource()).set("node", lease.node()).set("token", lease.token());
-                return change(call, attachment, request);
-            }
+        return context.call("accepting the discard of an event", "cursor/accept-discard", call -> {
+            call.set("resource", lease.resource()).set("node", lease.node()).set("token", lease.token());
+            return change(call, attachment, request);
         });
     }
 
     @Override
     public boolean remove(Attachment attachment, Request request) {
-        return context.connectionRunner().autocommit("removing the discard of an event", connection -> {
-            try (NamedStatement call = context.prepare(connection, "cursor/remove-discard")) {
-                return change(call, attachment, request);
-            }
-        });
+        return context.call(
+                "removing the discard of an event", "cursor/remove-discard", call -> change(call, attachment, request));
     }
 
     private static boolean change(NamedStatement call, Attachment attachment, Request request) throws SQLException {

@@ -47,17 +47,9 @@ public final class PostgresParked implements Parked {
 
     @Override
     public List<Request> requests(Attachment attachment, int partition, int limit) {
-        return connectionRunner.autocommit("reading requests for parked events", connection -> {
-            try (NamedStatement call = statements.prepare(connection, "jdbc/plan-by-index", "cursor/read-requests")) {
-                call.add(attachment.no()).add(partition).add(limit);
-                try (ResultSet rows = call.results().skip(1).rows()) {
-                    List<Request> requests = new ArrayList<>();
-                    while (rows.next()) {
-                        requests.add(request(rows));
-                    }
-                    return requests;
-                }
-            }
+        return storeContext.callByIndex("reading requests for parked events", "cursor/read-requests", call -> {
+            call.add(attachment.no()).add(partition).add(limit);
+            return call.query(PostgresParked::request);
         });
     }
 
@@ -68,57 +60,46 @@ public final class PostgresParked implements Parked {
 
     @Override
     public List<LogRecord> events(Attachment attachment, long entityNo, int limit, long bytes) {
-        return connectionRunner.autocommit("reading parked events", connection -> {
-            try (NamedStatement call =
-                    statements.prepare(connection, "jdbc/plan-by-index", "cursor/read-parked-events")) {
-                call.add(attachment.no()).add(entityNo).add(limit).add(bytes);
-                return readEvents(call.results());
-            }
+        return storeContext.callByIndex("reading parked events", "cursor/read-parked-events", call -> {
+            call.add(attachment.no()).add(entityNo).add(limit).add(bytes);
+            return readEvents(call.results());
         });
     }
 
     @Override
     public List<LogRecord> firstEvents(Attachment attachment, List<Long> entities, int limit, long bytes) {
-        return connectionRunner.autocommit("reading parked events", connection -> {
-            try (NamedStatement call =
-                    statements.prepare(connection, "jdbc/plan-by-index", "cursor/read-first-parked-events")) {
-                call.setLongs("entities", entities, Long::longValue)
-                        .set("attachment", attachment.no())
-                        .set("limit", limit)
-                        .set("byte_limit", bytes);
-                return readEvents(call.results());
-            }
+        return storeContext.callByIndex("reading parked events", "cursor/read-first-parked-events", call -> {
+            call.setLongs("entities", entities, Long::longValue)
+                    .set("attachment", attachment.no())
+                    .set("limit", limit)
+                    .set("byte_limit", bytes);
+            return readEvents(call.results());
         });
     }
 
     @Override
     public List<Long> withoutEvents(Attachment attachment, List<Long> entities) {
-        return connectionRunner.autocommit("finding entities without parked events", connection -> {
-            try (NamedStatement call =
-                    statements.prepare(connection, "jdbc/plan-by-index", "cursor/find-without-parked-events")) {
-                call.setLongs("entities", entities, Long::longValue).set("attachment", attachment.no());
-                return call.results().skip(1).all(row -> row.getLong(1));
-            }
-        });
+        return storeContext.callByIndex(
+                "finding entities without parked events", "cursor/find-without-parked-events", call -> {
+                    call.setLongs("entities", entities, Long::longValue).set("attachment", attachment.no());
+                    return call.query(row -> row.getLong(1));
+                });
     }
 
     @Override
     public List<LogRecord> eventsBefore(Attachment attachment, long entityNo, long version, int limit, long bytes) {
-        return connectionRunner.autocommit("reading parked events", connection -> {
-            try (NamedStatement call =
-                    statements.prepare(connection, "jdbc/plan-by-index", "cursor/read-parked-events-before")) {
-                call.set("attachment", attachment.no())
-                        .set("entity", entityNo)
-                        .set("before_version", version)
-                        .set("limit", limit)
-                        .set("byte_limit", bytes);
-                return readEvents(call.results());
-            }
+        return storeContext.callByIndex("reading parked events", "cursor/read-parked-events-before", call -> {
+            call.set("attachment", attachment.no())
+                    .set("entity", entityNo)
+                    .set("before_version", version)
+                    .set("limit", limit)
+                    .set("byte_limit", bytes);
+            return readEvents(call.results());
         });
     }
 
     private List<LogRecord> readEvents(MultiResults results) throws SQLException {
-        try (ResultSet rows = results.skip(1).rows()) {
+        try (ResultSet rows = results.rows()) {
             EventRowMapper events = new EventRowMapper(rows, storeContext.codec());
             int replayed = rows.findColumn("replayed");
             List<LogRecord> records = new ArrayList<>();
@@ -132,11 +113,9 @@ public final class PostgresParked implements Parked {
 
     @Override
     public long count(Attachment attachment, int partition, long from, long to) {
-        return connectionRunner.autocommit("counting parked events", connection -> {
-            try (NamedStatement call = statements.prepare(connection, "cursor/count-parked")) {
-                call.add(attachment.no()).add(partition).add(from).add(to);
-                return call.results().number();
-            }
+        return storeContext.call("counting parked events", "cursor/count-parked", call -> {
+            call.add(attachment.no()).add(partition).add(from).add(to);
+            return call.results().number();
         });
     }
 
@@ -150,17 +129,10 @@ public final class PostgresParked implements Parked {
         });
     }
 
-    @FunctionalInterface
-    private interface RequestWriter {
-        long write(Connection connection) throws SQLException;
-    }
-
-    private long submit(RequestWriter writer) {
-        return connectionRunner.<Long, RuntimeException>transaction("requesting a requeue or discard", connection -> {
-            try (PreparedStatement begin = connection.prepareStatement(statements.get("jdbc/begin-open"))) {
-                begin.execute();
-            }
-            long requested = writer.write(connection);
+    private long submit(PooledConnectionRunner.Step<Long, RuntimeException> writer) {
+        return connectionRunner.transaction("requesting a requeue or discard", connection -> {
+            statements.run(connection, "jdbc/begin-open");
+            long requested = writer.on(connection);
             if (requested > 0) {
                 notifyOwners(connection);
             }
@@ -188,11 +160,7 @@ public final class PostgresParked implements Parked {
         return submit(connection -> {
             try (NamedStatement call = statements.prepare(connection, "cursor/request-selected")) {
                 call.setLongs("entities", selected, Selected::entityNo)
-                        .set(
-                                "parked_at_micros",
-                                selected.stream()
-                                        .mapToLong(one -> EventRowMapper.micros(one.parkedAt()))
-                                        .toArray())
+                        .setLongs("parked_at_micros", selected, one -> EventRowMapper.micros(one.parkedAt()))
                         .setLongs("versions", selected, Selected::upTo)
                         .set("attachment", attachment.no())
                         .set("action", action.name());
@@ -208,26 +176,22 @@ public final class PostgresParked implements Parked {
             @Nullable EntityRef entity,
             Instant parkedUntil,
             Instant publishedUntil) {
-        return connectionRunner.autocommit("selecting parked entities", connection -> {
-            try (NamedStatement call = statements.prepare(connection, "jdbc/plan-by-index", "cursor/select-parked")) {
-                call.set("tenant", entity == null ? null : entity.tenant())
-                        .set("type", entity == null ? null : entity.type())
-                        .set("id", entity == null ? null : entity.id())
-                        .set("attachment", attachment.no())
-                        .set("all_entities", entity == null)
-                        .set("cause_key", causeKey)
-                        .set("parked_until", timestamp(parkedUntil))
-                        .set("published_until", timestamp(publishedUntil));
-                return call.results()
-                        .skip(1)
-                        .all(row -> new Selected(
-                                row.getLong(1),
-                                EventRowMapper.instant(row.getLong(2)),
-                                row.getLong(3),
-                                row.getLong(4),
-                                EventRowMapper.instant(row.getLong(5)),
-                                row.getString(6)));
-            }
+        return storeContext.callByIndex("selecting parked entities", "cursor/select-parked", call -> {
+            call.set("tenant", entity == null ? null : entity.tenant())
+                    .set("type", entity == null ? null : entity.type())
+                    .set("id", entity == null ? null : entity.id())
+                    .set("attachment", attachment.no())
+                    .set("all_entities", entity == null)
+                    .set("cause_key", causeKey)
+                    .set("parked_until", timestamp(parkedUntil))
+                    .set("published_until", timestamp(publishedUntil));
+            return call.query(row -> new Selected(
+                    row.getLong(1),
+                    EventRowMapper.instant(row.getLong(2)),
+                    row.getLong(3),
+                    row.getLong(4),
+                    EventRowMapper.instant(row.getLong(5)),
+                    row.getString(6)));
         });
     }
 
@@ -239,27 +203,25 @@ public final class PostgresParked implements Parked {
 
     @Override
     public Instant now() {
-        return connectionRunner.autocommit("reading the clock", connection -> {
-            try (PreparedStatement statement = connection.prepareStatement(statements.get("cursor/read-clock"))) {
-                return EventRowMapper.instant(MultiResults.of(statement).number());
-            }
-        });
+        return storeContext.call(
+                "reading the clock",
+                "cursor/read-clock",
+                call -> EventRowMapper.instant(call.results().number()));
     }
 
     @Override
     public List<Map.Entry<Position, ParkedEntity>> search(
             Attachment attachment, Selection selection, Position after, int limit, boolean counted) {
         boolean byText = !(selection.tenant() + selection.idPart() + selection.causePart()).isEmpty();
-        return connectionRunner.autocommit((byText ? "searching" : "listing") + " parked entities", connection -> {
-            try (NamedStatement call = statements.prepare(connection, "jdbc/plan-by-index", "cursor/search-parked")) {
-                bind(call, attachment, selection)
-                        .set("after_parked_at", after.parkedAt().toString())
-                        .set("after_entity", after.entityNo())
-                        .set("limit", limit)
-                        .set("counted", counted);
-                return call.results().skip(1).all(PostgresParked::positioned);
-            }
-        });
+        return storeContext.callByIndex(
+                (byText ? "searching" : "listing") + " parked entities", "cursor/search-parked", call -> {
+                    bind(call, attachment, selection)
+                            .set("after_parked_at", after.parkedAt().toString())
+                            .set("after_entity", after.entityNo())
+                            .set("limit", limit)
+                            .set("counted", counted);
+                    return call.query(PostgresParked::positioned);
+                });
     }
 
     private static Map.Entry<Position, ParkedEntity> positioned(ResultSet row) throws SQLException {
@@ -279,32 +241,25 @@ public final class PostgresParked implements Parked {
 
     @Override
     public List<Waiting> waiting(int retries, Duration staleAfter) {
-        return connectionRunner.autocommit("counting entities that wait for a retry", connection -> {
-            try (NamedStatement call = statements.prepare(connection, "cursor/count-waiting")) {
-                call.set("retries", retries).set("stale_micros", EventRowMapper.micros(staleAfter));
-                return call.results()
-                        .all(row -> new Waiting(row.getInt(1), row.getLong(2), row.getLong(3), row.getString(4)));
-            }
+        return storeContext.call("counting entities that wait for a retry", "cursor/count-waiting", call -> {
+            call.set("retries", retries).set("stale_micros", EventRowMapper.micros(staleAfter));
+            return call.query(row -> new Waiting(row.getInt(1), row.getLong(2), row.getLong(3), row.getString(4)));
         });
     }
 
     @Override
     public List<Integer> waitingAttachments(int retries, Duration staleAfter) {
-        return connectionRunner.autocommit("finding entities that wait for a retry", connection -> {
-            try (NamedStatement call = statements.prepare(connection, "cursor/find-waiting-attachments")) {
-                call.set("retries", retries).set("stale_micros", EventRowMapper.micros(staleAfter));
-                return call.results().all(row -> row.getInt(1));
-            }
+        return storeContext.call("finding entities that wait for a retry", "cursor/find-waiting-attachments", call -> {
+            call.set("retries", retries).set("stale_micros", EventRowMapper.micros(staleAfter));
+            return call.query(row -> row.getInt(1));
         });
     }
 
     @Override
     public boolean isWaiting(Attachment attachment, long entityNo, int retries) {
-        return connectionRunner.autocommit("reading a parked entity's retries", connection -> {
-            try (NamedStatement call = statements.prepare(connection, "jdbc/plan-by-index", "cursor/is-waiting")) {
-                call.set("attachment", attachment.no()).set("entity", entityNo).set("retries", retries);
-                return call.results().skip(1).number() > 0;
-            }
+        return storeContext.callByIndex("reading a parked entity's retries", "cursor/is-waiting", call -> {
+            call.set("attachment", attachment.no()).set("entity", entityNo).set("retries", retries);
+            return call.results().number() > 0;
         });
     }
 
@@ -425,37 +380,26 @@ public final class PostgresParked implements Parked {
     }
 
     private void notifyOwners(Connection connection) throws SQLException {
-        try (NamedStatement call = statements.prepare(connection, "cursor/notify-parked-request")) {
-            call.add(storeContext.channelNames(connection).requests());
-            call.execute();
-        }
+        statements.run(
+                connection,
+                "cursor/notify-parked-request",
+                storeContext.channelNames(connection).requests());
     }
 
     @Override
     public Optional<ParkedEntity> find(Attachment attachment, EntityRef entity) {
-        return connectionRunner.autocommit("reading a parked entity", connection -> {
-            try (NamedStatement call = statements.prepare(connection, "cursor/find-parked")) {
-                call.add(attachment.no())
-                        .add(entity.tenant())
-                        .add(entity.type())
-                        .add(entity.id());
-                return call.results().all(PostgresParked::entity).stream().findFirst();
-            }
+        return storeContext.call("reading a parked entity", "cursor/find-parked", call -> {
+            call.add(attachment.no()).add(entity.tenant()).add(entity.type()).add(entity.id());
+            return call.queryFirst(PostgresParked::entity);
         });
     }
 
     @Override
     public List<ParkedCause> causes(Attachment attachment, int limit) {
-        return connectionRunner.autocommit("grouping parked entities", connection -> {
-            try (NamedStatement call = statements.prepare(connection, "cursor/group-parked")) {
-                call.add(attachment.no()).add(limit).add(attachment.no());
-                return call.results()
-                        .all(row -> new ParkedCause(
-                                row.getString(1),
-                                row.getString(2),
-                                row.getLong(3),
-                                EventRowMapper.instant(row.getLong(4))));
-            }
+        return storeContext.call("grouping parked entities", "cursor/group-parked", call -> {
+            call.add(attachment.no()).add(limit).add(attachment.no());
+            return call.query(row -> new ParkedCause(
+                    row.getString(1), row.getString(2), row.getLong(3), EventRowMapper.instant(row.getLong(4))));
         });
     }
 

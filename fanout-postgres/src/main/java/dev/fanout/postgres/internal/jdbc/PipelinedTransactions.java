@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.postgres.internal.jdbc;
 
-import dev.fanout.internal.store.FencedException;
 import dev.fanout.internal.store.Lease;
 import dev.fanout.internal.store.StaleStateException;
 import java.sql.Connection;
@@ -76,9 +75,7 @@ public final class PipelinedTransactions {
         try {
             return pipeline.call();
         } catch (SQLException e) {
-            if (SqlFailures.fenced(e)) {
-                throw new FencedException(lease);
-            }
+            SqlFailures.throwIfFenced(e, lease);
             if (SqlFailures.lostCommits(e)) {
                 throw new StaleStateException(String.valueOf(e.getMessage()));
             }

@@ -5,6 +5,8 @@ import dev.fanout.FanoutException;
 import dev.fanout.StoreUnavailableException;
 import dev.fanout.internal.error.CauseChain;
 import dev.fanout.internal.error.SqlState;
+import dev.fanout.internal.store.FencedException;
+import dev.fanout.internal.store.Lease;
 import dev.fanout.internal.store.UnreadableException;
 import dev.fanout.postgres.SqlFailedException;
 import java.sql.SQLException;
@@ -127,6 +129,13 @@ public final class SqlFailures {
     /** Returns whether a write was rejected because another node owns the lease. */
     public static boolean fenced(SQLException failure) {
         return state(failure).equals("FO002");
+    }
+
+    /** Throws if the write was rejected because another node owns the lease. */
+    public static void throwIfFenced(SQLException failure, Lease lease) {
+        if (fenced(failure)) {
+            throw new FencedException(lease);
+        }
     }
 
     /** Returns whether a write was rejected because the database has lost commits. */

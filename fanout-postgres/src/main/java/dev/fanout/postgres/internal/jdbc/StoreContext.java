@@ -8,8 +8,6 @@ import dev.fanout.internal.store.Layout;
 import dev.fanout.internal.store.Limits;
 import dev.fanout.jdbc.internal.NamedStatement;
 import java.sql.Connection;
-import java.sql.PreparedStatement;
-import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.time.OffsetDateTime;
@@ -81,8 +79,48 @@ public final class StoreContext {
         return statements.prepare(connection, names);
     }
 
+    public void run(Connection connection, String name, @Nullable Object... values) throws SQLException {
+        statements.run(connection, name, values);
+    }
+
     public PooledConnectionRunner connectionRunner() {
         return connectionRunner;
+    }
+
+    /** Binds and executes a statement. {@link NamedStatement#results} starts at that statement's first result. */
+    @FunctionalInterface
+    public interface Call<R> {
+        R on(NamedStatement call) throws SQLException;
+    }
+
+    /** Runs a statement on a pooled connection in autocommit mode. {@code what} names the operation in errors. */
+    public <R> R call(String what, String name, Call<R> work) {
+        return connectionRunner.autocommit(what, connection -> call(connection, 0, work, name));
+    }
+
+    /** As {@link #call}, with the planner settings of {@code plan-by-index.sql}. */
+    public <R> R callByIndex(String what, String name, Call<R> work) {
+        return connectionRunner.autocommit(what, connection -> call(connection, 1, work, "jdbc/plan-by-index", name));
+    }
+
+    /** As {@link #call}, in a transaction that starts with {@code begin-open.sql}. */
+    public <R> R transaction(String what, String name, Call<R> work) {
+        return connectionRunner.transaction(what, connection -> call(connection, 1, work, "jdbc/begin-open", name));
+    }
+
+    /** As {@link #call}, in a transaction that starts with {@code begin-engine.sql}. */
+    public <R> R engineTransaction(String what, String name, Call<R> work) {
+        Call<R> withTimeout = call -> {
+            call.add(idleTimeout());
+            return work.on(call);
+        };
+        return connectionRunner.transaction(what, tx -> call(tx, 2, withTimeout, "jdbc/begin-engine", name));
+    }
+
+    private <R> R call(Connection connection, int openingResults, Call<R> work, String... names) throws SQLException {
+        try (NamedStatement call = prepare(connection, names)) {
+            return work.on(call.skipping(openingResults));
+        }
     }
 
     /** Runs a quick, idempotent step on the heartbeat's connection, so that it works while the pool is exhausted. */
@@ -256,11 +294,9 @@ public final class StoreContext {
     }
 
     private String currentDatabase(Connection connection) throws SQLException {
-        try (PreparedStatement query = connection.prepareStatement(statements.get("jdbc/read-database"));
-                ResultSet row = query.executeQuery()) {
-            row.next();
-            return row.getString(1);
-        }
+        return prepare(connection, "jdbc/read-database")
+                .query(row -> row.getString(1))
+                .getFirst();
     }
 
     public OverflowTransactions overflowTransactions() {

@@ -26,13 +26,7 @@ import java.util.Optional;
 import java.util.Set;
 
 /** Reads batches from the log. Each read is one statement, because several could skip records removed between them. */
-public final class PostgresLog implements Log {
-
-    private final StoreContext storeContext;
-
-    public PostgresLog(StoreContext storeContext) {
-        this.storeContext = storeContext;
-    }
+public record PostgresLog(StoreContext storeContext) implements Log {
 
     @Override
     public Batch read(StreamPartition partition, long from, int limit, long bytes, Duration delay) {
@@ -103,13 +97,9 @@ public final class PostgresLog implements Log {
 
     @Override
     public Optional<Snapshot> heads(String stream) {
-        return storeContext.connectionRunner().autocommit("reading the heads of a stream", connection -> {
-            try (NamedStatement call = storeContext.prepare(connection, "jdbc/plan-by-index", "log/read-heads")) {
-                call.add(stream);
-                try (ResultSet row = call.results().skip(1).rows()) {
-                    return row.next() ? Optional.of(snapshot(row)) : Optional.empty();
-                }
-            }
+        return storeContext.callByIndex("reading the heads of a stream", "log/read-heads", call -> {
+            call.add(stream);
+            return call.queryFirst(PostgresLog::snapshot);
         });
     }
 
@@ -134,15 +124,10 @@ public final class PostgresLog implements Log {
 
     @Override
     public List<Optional<Duration>> upstreamWaits(String stream) {
-        return storeContext.connectionRunner().autocommit("reading the lag before a stream", connection -> {
-            try (NamedStatement call =
-                    storeContext.prepare(connection, "jdbc/plan-by-index", "log/read-upstream-waits")) {
-                call.add(stream);
-                return call.results()
-                        .skip(1)
-                        .all(row -> Optional.ofNullable(row.getObject(1, Long.class))
-                                .map(micros -> Duration.of(micros, ChronoUnit.MICROS)));
-            }
+        return storeContext.callByIndex("reading the lag before a stream", "log/read-upstream-waits", call -> {
+            call.add(stream);
+            return call.query(row -> Optional.ofNullable(row.getObject(1, Long.class))
+                    .map(micros -> Duration.of(micros, ChronoUnit.MICROS)));
         });
     }
 
@@ -169,13 +154,10 @@ public final class PostgresLog implements Log {
         return storeContext.connectionRunner().autocommit("reading an event", connection -> {
             try (NamedStatement call = storeContext.prepare(connection, "log/read-event")) {
                 call.add(entity.tenant()).add(entity.type()).add(entity.id()).add(version);
-                try (ResultSet row = call.executeQuery()) {
-                    return row.next()
-                            ? Optional.of(new EventRowMapper(row, storeContext.codec())
-                                    .record()
-                                    .event())
-                            : Optional.empty();
-                }
+                return call.results()
+                        .first(row -> new EventRowMapper(row, storeContext.codec())
+                                .record()
+                                .event());
             } catch (SQLException e) {
                 throw SqlFailures.ofReading("reading an event", e);
             }
@@ -184,48 +166,34 @@ public final class PostgresLog implements Log {
 
     @Override
     public long firstReadable(StreamPartition partition, long from) {
-        return storeContext.connectionRunner().autocommit("finding a readable record", connection -> {
-            try (NamedStatement call = storeContext.prepare(connection, "jdbc/plan-by-index", "log/find-readable")) {
-                bindPosition(call, partition, from);
-                return Math.max(from, call.results().skip(1).number());
-            }
+        return storeContext.callByIndex("finding a readable record", "log/find-readable", call -> {
+            bindPosition(call, partition, from);
+            return Math.max(from, call.results().number());
         });
     }
 
     @Override
     public boolean hasWaiting(int lane, Frontier frontier, int rows) {
-        return storeContext.connectionRunner().autocommit("checking for a full batch", connection -> {
-            try (NamedStatement call = storeContext.prepare(connection, "jdbc/plan-by-index", "log/probe-batch")) {
-                call.set("missing_lows", PostgresOutbox.lows(frontier))
-                        .set("mark", frontier.mark())
-                        .set("missing_highs", PostgresOutbox.highs(frontier))
-                        .set("lane", lane)
-                        .set("batch_rows", rows);
-                try (ResultSet row = call.results().skip(1).rows()) {
-                    return row.next() && row.getBoolean(1);
-                }
-            }
+        return storeContext.callByIndex("checking for a full batch", "log/probe-batch", call -> {
+            call.set("missing_lows", PostgresOutbox.lows(frontier))
+                    .set("mark", frontier.mark())
+                    .set("missing_highs", PostgresOutbox.highs(frontier))
+                    .set("lane", lane)
+                    .set("batch_rows", rows);
+            return call.results().isTrue();
         });
     }
 
     @Override
     public boolean containsAll(StreamPartition partition, List<LogRecord> records) {
-        return storeContext.connectionRunner().autocommit("verifying delivered records", connection -> {
-            try (NamedStatement call = storeContext.prepare(connection, "jdbc/plan-by-index", "log/count-records")) {
-                call.setLongs("positions", records, LogRecord::position)
-                        .set(
-                                "published_micros",
-                                records.stream()
-                                        .mapToLong(record -> EventRowMapper.micros(record.committedAt()))
-                                        .toArray())
-                        .setTexts(
-                                "event_ids",
-                                records,
-                                record -> record.event().id().toString())
-                        .set("stream", partition.stream())
-                        .set("partition", partition.partition());
-                return call.results().skip(1).number() == records.size();
-            }
+        return storeContext.callByIndex("verifying delivered records", "log/count-records", call -> {
+            call.setLongs("positions", records, LogRecord::position)
+                    .setLongs("published_micros", records, record -> EventRowMapper.micros(record.committedAt()))
+                    .setTexts(
+                            "event_ids", records, record -> record.event().id().toString())
+                    .set("stream", partition.stream())
+                    .set("partition", partition.partition());
+            return call.results().number() == records.size();
         });
     }
 
@@ -249,18 +217,16 @@ public final class PostgresLog implements Log {
             boolean ofEntities,
             int stream,
             Instant since) {
-        return storeContext.connectionRunner().autocommit("checking the routes of events", connection -> {
-            try (NamedStatement call = storeContext.prepare(connection, "jdbc/plan-by-index", "log/count-unrouted")) {
-                call.set("stream", partition.stream())
-                        .set("partition", partition.partition())
-                        .set("from_position", from)
-                        .set("to_position", to)
-                        .set("types", types.toArray(String[]::new))
-                        .set("of_entities", ofEntities)
-                        .set("expected_stream", stream)
-                        .set("since", since.toString());
-                return call.results().skip(1).number() > 0;
-            }
+        return storeContext.callByIndex("checking the routes of events", "log/count-unrouted", call -> {
+            call.set("stream", partition.stream())
+                    .set("partition", partition.partition())
+                    .set("from_position", from)
+                    .set("to_position", to)
+                    .set("types", types.toArray(String[]::new))
+                    .set("of_entities", ofEntities)
+                    .set("expected_stream", stream)
+                    .set("since", since.toString());
+            return call.results().number() > 0;
         });
     }
 

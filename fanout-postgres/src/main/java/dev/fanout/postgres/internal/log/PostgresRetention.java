@@ -4,14 +4,12 @@ package dev.fanout.postgres.internal.log;
 import dev.fanout.internal.store.Lease;
 import dev.fanout.internal.store.Retention;
 import dev.fanout.internal.store.StreamPartition;
-import dev.fanout.jdbc.internal.MultiResults;
 import dev.fanout.jdbc.internal.NamedStatement;
 import dev.fanout.jdbc.internal.Parameters;
 import dev.fanout.postgres.internal.jdbc.PipelinedTransactions;
 import dev.fanout.postgres.internal.jdbc.PooledConnectionRunner;
 import dev.fanout.postgres.internal.jdbc.Statements;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
-import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Instant;
@@ -40,11 +38,10 @@ public final class PostgresRetention implements Retention {
 
     @Override
     public Instant now() {
-        return connectionRunner.autocommit("reading the clock", connection -> {
-            try (PreparedStatement statement = connection.prepareStatement(statements.get("log/read-clock"))) {
-                return Instant.EPOCH.plus(MultiResults.of(statement).number(), ChronoUnit.MICROS);
-            }
-        });
+        return storeContext.call(
+                "reading the clock",
+                "log/read-clock",
+                call -> Instant.EPOCH.plus(call.results().number(), ChronoUnit.MICROS));
     }
 
     @Override
@@ -82,9 +79,7 @@ public final class PostgresRetention implements Retention {
                 .set("keep_from", from)
                 .set("limit", limit * DELIVERIES_PER_RECORD)
                 // assert-lease
-                .add(lease.resource())
-                .add(lease.node())
-                .add(lease.token());
+                .addLease(lease);
     }
 
     private static Batch batch(ResultSet row) throws SQLException {
@@ -94,42 +89,32 @@ public final class PostgresRetention implements Retention {
 
     @Override
     public void storeDropBehind(Map<Integer, Boolean> declared) {
-        connectionRunner.autocommit("storing dropBehind", connection -> {
-            try (NamedStatement call = statements.prepare(connection, "log/store-drop-behind")) {
-                call.set(
-                                "attachments",
-                                declared.keySet().stream().mapToInt(no -> no).toArray())
-                        .set(
-                                "dropping",
-                                declared.keySet().stream()
-                                        .filter(declared::get)
-                                        .mapToInt(no -> no)
-                                        .toArray());
-                return call.execute();
-            }
+        storeContext.call("storing dropBehind", "log/store-drop-behind", call -> {
+            call.setInts("attachments", declared.keySet(), no -> no)
+                    .setInts(
+                            "dropping",
+                            declared.keySet().stream().filter(declared::get).toList(),
+                            no -> no);
+            return call.execute();
         });
     }
 
     @Override
     public Set<Integer> dropping() {
-        return connectionRunner.autocommit("reading the children that drop records", connection -> {
-            try (NamedStatement call = statements.prepare(connection, "log/read-dropping")) {
-                return Set.copyOf(call.results().all(row -> row.getInt(1)));
-            }
-        });
+        return storeContext.call(
+                "reading the children that drop records",
+                "log/read-dropping",
+                call -> Set.copyOf(call.query(row -> row.getInt(1))));
     }
 
     @Override
     public List<Holder> holders(int stream, Instant before) {
-        return connectionRunner.autocommit("reading the children that hold records", connection -> {
-            try (NamedStatement call = statements.prepare(connection, "log/read-holders")) {
-                call.set("first_partition", 0)
-                        .set("end_partition", Integer.MAX_VALUE)
-                        .set("stream", stream)
-                        .set("before_micros", ChronoUnit.MICROS.between(Instant.EPOCH, before));
-                return call.results()
-                        .all(row -> new Holder(row.getInt(1), row.getString(2), row.getString(3), row.getLong(4)));
-            }
+        return storeContext.call("reading the children that hold records", "log/read-holders", call -> {
+            call.set("first_partition", 0)
+                    .set("end_partition", Integer.MAX_VALUE)
+                    .set("stream", stream)
+                    .set("before_micros", ChronoUnit.MICROS.between(Instant.EPOCH, before));
+            return call.query(row -> new Holder(row.getInt(1), row.getString(2), row.getString(3), row.getLong(4)));
         });
     }
 }

@@ -3,9 +3,7 @@ package dev.fanout.postgres.internal.log;
 
 import dev.fanout.FanoutException;
 import dev.fanout.internal.store.Platform;
-import dev.fanout.jdbc.internal.Parameters;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
-import java.sql.PreparedStatement;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.Set;
@@ -53,12 +51,9 @@ public final class TenantNotifyDebouncer {
     public void flush() {
         Set<String> tenants = drain();
         try {
-            storeContext.connectionRunner().autocommit("sending tenant notifications", connection -> {
-                try (PreparedStatement statement =
-                        connection.prepareStatement(storeContext.statements().get("log/notify-tenants"))) {
-                    Parameters.of(statement).add(tenants.toArray(String[]::new));
-                    return statement.execute();
-                }
+            storeContext.call("sending tenant notifications", "log/notify-tenants", call -> {
+                call.add(tenants.toArray(String[]::new));
+                return call.execute();
             });
         } catch (FanoutException failure) {
             LOG.debug("tenants={} were not notified", tenants.size(), failure);

@@ -2,10 +2,9 @@
 package dev.fanout.postgres.internal.notify;
 
 import dev.fanout.internal.store.Notifications;
-import dev.fanout.jdbc.internal.Parameters;
+import dev.fanout.jdbc.internal.NamedStatement;
 import dev.fanout.postgres.internal.jdbc.ChannelNames;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
-import java.sql.PreparedStatement;
 import java.time.Duration;
 import java.util.OptionalLong;
 import java.util.concurrent.ExecutionException;
@@ -101,12 +100,9 @@ public final class PostgresNotifications implements Notifications {
 
     private void send(Function<ChannelNames, String> channel, Awaited awaited) {
         storeContext.connectionRunner().autocommit("sending an awaitApplied notification", connection -> {
-            String sql = storeContext.statements().get("notify/notify-awaited");
-            try (PreparedStatement statement = connection.prepareStatement(sql)) {
-                Parameters.of(statement)
-                        .add(channel.apply(storeContext.channelNames(connection)))
-                        .add(AwaitNotificationCodec.of(awaited));
-                return statement.execute();
+            try (NamedStatement call = storeContext.prepare(connection, "notify/notify-awaited")) {
+                call.add(channel.apply(storeContext.channelNames(connection))).add(AwaitNotificationCodec.of(awaited));
+                return call.execute();
             }
         });
     }

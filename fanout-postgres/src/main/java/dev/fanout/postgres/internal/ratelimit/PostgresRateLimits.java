@@ -6,7 +6,6 @@ import dev.fanout.RateLimits.Limit;
 import dev.fanout.RateLimits.Scope;
 import dev.fanout.RateLimits.Target;
 import dev.fanout.internal.store.RateLimitRecords;
-import dev.fanout.jdbc.internal.MultiResults;
 import dev.fanout.jdbc.internal.NamedStatement;
 import dev.fanout.jdbc.internal.Parameters;
 import dev.fanout.postgres.internal.jdbc.PipelinedTransactions;
@@ -38,11 +37,10 @@ public final class PostgresRateLimits implements RateLimitRecords {
 
     @Override
     public long stamp() {
-        return storeContext.connectionRunner().autocommit("checking the rate limits", connection -> {
-            try (PreparedStatement statement = connection.prepareStatement(statements.get("ratelimit/read-stamp"))) {
-                return MultiResults.of(statement).number();
-            }
-        });
+        return storeContext.call(
+                "checking the rate limits",
+                "ratelimit/read-stamp",
+                call -> call.results().number());
     }
 
     @Override
@@ -52,12 +50,8 @@ public final class PostgresRateLimits implements RateLimitRecords {
 
     @Override
     public List<Limit> list() {
-        return storeContext.connectionRunner().autocommit("reading the rate limits", connection -> {
-            String sql = statements.chain("jdbc/plan-by-index", "ratelimit/list-limits");
-            try (PreparedStatement statement = connection.prepareStatement(sql)) {
-                return MultiResults.of(statement).skip(1).all(PostgresRateLimits::limit);
-            }
-        });
+        return storeContext.callByIndex(
+                "reading the rate limits", "ratelimit/list-limits", call -> call.query(PostgresRateLimits::limit));
     }
 
     private static Limit limit(ResultSet row) throws SQLException {

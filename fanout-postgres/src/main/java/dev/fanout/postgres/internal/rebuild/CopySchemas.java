@@ -82,13 +82,8 @@ record CopySchemas(StoreContext context, String prefix) {
     }
 
     private Optional<OtherOwner> otherOwner(Connection connection, String schema) throws SQLException {
-        try (NamedStatement call = context.prepare(connection, "copies/find-other-owner")) {
-            call.set("copies", schema);
-            return call
-                    .results()
-                    .all(row -> new OtherOwner(row.getString(1), row.getString(2), row.getBoolean(3)))
-                    .stream()
-                    .findAny();
-        }
+        return context.prepare(connection, "copies/find-other-owner")
+                .set("copies", schema)
+                .queryFirst(row -> new OtherOwner(row.getString(1), row.getString(2), row.getBoolean(3)));
     }
 }

@@ -30,10 +30,9 @@ record FilledTables(StoreContext context) {
     }
 
     private List<Table> withPages(Connection connection, List<String> tables) throws SQLException {
-        try (NamedStatement call = context.prepare(connection, "copies/find-used-tables")) {
-            call.setTexts("tables", tables, name -> name);
-            return call.results().all(row -> new Table(row.getString(1), row.getBoolean(2)));
-        }
+        return context.prepare(connection, "copies/find-used-tables")
+                .setTexts("tables", tables, name -> name)
+                .query(row -> new Table(row.getString(1), row.getBoolean(2)));
     }
 
     private static boolean hasRows(Connection connection, Table table) throws SQLException {

@@ -1,47 +1,34 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.postgres.internal.rebuild;
 
-import dev.fanout.internal.store.FencedException;
 import dev.fanout.internal.store.Lease;
 import dev.fanout.internal.store.Pruning.Expired;
-import dev.fanout.jdbc.internal.MultiResults;
-import dev.fanout.jdbc.internal.Parameters;
+import dev.fanout.jdbc.internal.NamedStatement;
 import dev.fanout.postgres.internal.jdbc.EventRowMapper;
 import dev.fanout.postgres.internal.jdbc.SqlFailures;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
-import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Instant;
 import java.util.Set;
 
 /** Deletes expired history, one batch per transaction. A batch may scan the log, so it gets the long timeout. */
-final class HistoryExpiry {
-
-    private final StoreContext storeContext;
-
-    HistoryExpiry(StoreContext storeContext) {
-        this.storeContext = storeContext;
-    }
+record HistoryExpiry(StoreContext storeContext) {
 
     Expired expire(Lease lease, Instant before, Set<Integer> needed, long after, int limit) {
-        String sql = storeContext.statements().chain("jdbc/begin-engine", "rebuild/expire-history", "log/assert-lease");
+
         return storeContext.connectionRunner().longTransaction("pruning expired history", connection -> {
-            try (PreparedStatement statement = connection.prepareStatement(sql)) {
-                Parameters.of(statement)
-                        .add(storeContext.idleTimeout())
+            try (NamedStatement call = storeContext.prepare(
+                    connection, "jdbc/begin-engine", "rebuild/expire-history", "log/assert-lease")) {
+                call.add(storeContext.idleTimeout())
                         .add(EventRowMapper.micros(before))
                         .add(needed.stream().mapToInt(Integer::intValue).toArray())
                         .add(after)
                         .add(limit)
-                        .add(lease.resource())
-                        .add(lease.node())
-                        .add(lease.token());
-                return result(MultiResults.of(statement).skip(2).rows());
+                        .addLease(lease);
+                return result(call.results().skip(2).rows());
             } catch (SQLException e) {
-                if (SqlFailures.fenced(e)) {
-                    throw new FencedException(lease);
-                }
+                SqlFailures.throwIfFenced(e, lease);
                 throw e;
             }
         });

@@ -9,9 +9,7 @@ import dev.fanout.internal.store.LogRecord;
 import dev.fanout.internal.store.StreamPartition;
 import dev.fanout.jdbc.internal.NamedStatement;
 import dev.fanout.postgres.internal.jdbc.EventRowMapper;
-import dev.fanout.postgres.internal.jdbc.PooledConnectionRunner;
 import dev.fanout.postgres.internal.jdbc.SqlFailures;
-import dev.fanout.postgres.internal.jdbc.Statements;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -25,42 +23,24 @@ import java.util.OptionalLong;
 import java.util.Set;
 
 /** Reads the event history, one page per statement. */
-public final class PostgresHistory implements History {
-
-    private final StoreContext context;
-    private final PooledConnectionRunner runner;
-    private final Statements sql;
-
-    public PostgresHistory(StoreContext context) {
-        this.context = context;
-        this.runner = context.connectionRunner();
-        this.sql = context.statements();
-    }
+public record PostgresHistory(StoreContext context) implements History {
 
     @Override
     public List<Numbered> entities(long from, long to, int limit) {
-        return runner.autocommit("listing entities", connection -> {
-            List<Numbered> entities = new ArrayList<>();
-            try (NamedStatement call = sql.prepare(connection, "jdbc/plan-by-index", "rebuild/list-entities")) {
-                call.add(from).add(to).add(limit);
-                try (ResultSet row = call.results().skip(1).rows()) {
-                    while (row.next()) {
-                        entities.add(new Numbered(
-                                row.getLong(1),
-                                new EntityRef(row.getString(2), row.getString(3), row.getString(4)),
-                                row.getLong(5)));
-                    }
-                }
-            }
-            return entities;
+        return context.callByIndex("listing entities", "rebuild/list-entities", call -> {
+            call.add(from).add(to).add(limit);
+            return call.query(row -> new Numbered(
+                    row.getLong(1),
+                    new EntityRef(row.getString(2), row.getString(3), row.getString(4)),
+                    row.getLong(5)));
         });
     }
 
     @Override
     public Page read(List<Long> entities, long after, int stream, int limit, long bytes) {
         long[] numbers = entities.stream().mapToLong(Long::longValue).toArray();
-        return runner.autocommit("reading the history", connection -> {
-            try (NamedStatement call = sql.prepare(connection, "jdbc/plan-by-index", "rebuild/read-versions")) {
+        return context.connectionRunner().autocommit("reading the history", connection -> {
+            try (NamedStatement call = context.prepare(connection, "jdbc/plan-by-index", "rebuild/read-versions")) {
                 call.set("stream", stream)
                         .set("entities", numbers)
                         .set("after_version", after)
@@ -101,11 +81,12 @@ public final class PostgresHistory implements History {
 
     @Override
     public Optional<Routed> routed(EntityRef entity, int limit) {
-        return runner.autocommit("reading an entity's streams", connection -> {
+        return context.connectionRunner().autocommit("reading an entity's streams", connection -> {
             Map<Integer, Long> versions = new HashMap<>();
             long entityNo = 0;
             long readFrom = 0;
-            try (NamedStatement call = sql.prepare(connection, "jdbc/plan-by-index", "rebuild/read-entity-streams")) {
+            try (NamedStatement call =
+                    context.prepare(connection, "jdbc/plan-by-index", "rebuild/read-entity-streams")) {
                 call.set("limit", limit)
                         .set("tenant", entity.tenant())
                         .set("type", entity.type())
@@ -124,24 +105,20 @@ public final class PostgresHistory implements History {
 
     @Override
     public Tenants tenantsOf(String type, String id, int limit) {
-        return runner.autocommit("finding an entity's tenants", connection -> {
-            try (NamedStatement call = sql.prepare(connection, "jdbc/plan-by-index", "rebuild/find-tenants")) {
-                call.set("type", type).set("id", id).set("limit", limit);
-                return call.results()
-                        .skip(1)
-                        .all(row ->
-                                new Tenants(List.of((String[]) row.getArray(1).getArray()), row.getBoolean(2)))
-                        .getFirst();
-            }
+        return context.callByIndex("finding an entity's tenants", "rebuild/find-tenants", call -> {
+            call.set("type", type).set("id", id).set("limit", limit);
+            return call.query(row ->
+                            new Tenants(List.of((String[]) row.getArray(1).getArray()), row.getBoolean(2)))
+                    .getFirst();
         });
     }
 
     @Override
     public Ahead ahead(StreamPartition partition, long from, int limit) {
-        return runner.autocommit("reading records ahead of the cursor", connection -> {
+        return context.connectionRunner().autocommit("reading records ahead of the cursor", connection -> {
             Map<Long, Long> versions = new HashMap<>();
             long next = from;
-            try (NamedStatement call = sql.prepare(connection, "jdbc/plan-by-index", "rebuild/read-ahead")) {
+            try (NamedStatement call = context.prepare(connection, "jdbc/plan-by-index", "rebuild/read-ahead")) {
                 call.add(partition.stream())
                         .add(partition.partition())
                         .add(from)
@@ -159,65 +136,49 @@ public final class PostgresHistory implements History {
 
     @Override
     public OptionalLong firstAhead(StreamPartition partition, long from, int limit, long entityNo, long after) {
-        return runner.autocommit("searching a backlog for an entity", connection -> {
-            try (NamedStatement call = sql.prepare(connection, "jdbc/plan-by-index", "rebuild/find-first-ahead")) {
-                call.set("stream", partition.stream())
-                        .set("partition", partition.partition())
-                        .set("from_position", from)
-                        .set("last_position", from + limit - 1)
-                        .set("limit", limit)
-                        .set("entity", entityNo)
-                        .set("after_version", after);
-                return call.results().skip(1).all(row -> row.getLong(1)).stream()
-                        .mapToLong(Long::longValue)
-                        .findFirst();
-            }
+        return context.callByIndex("searching a backlog for an entity", "rebuild/find-first-ahead", call -> {
+            call.set("stream", partition.stream())
+                    .set("partition", partition.partition())
+                    .set("from_position", from)
+                    .set("last_position", from + limit - 1)
+                    .set("limit", limit)
+                    .set("entity", entityNo)
+                    .set("after_version", after);
+            return call.query(row -> row.getLong(1)).stream()
+                    .mapToLong(Long::longValue)
+                    .findFirst();
         });
     }
 
     @Override
     public Map<Long, Long> unpublished(int stream) {
-        return runner.autocommit("reading unpublished versions", connection -> {
-            Map<Long, Long> versions = new HashMap<>();
-            try (NamedStatement call = sql.prepare(connection, "jdbc/plan-by-index", "rebuild/read-unpublished")) {
-                call.add(stream);
-                try (ResultSet row = call.results().skip(1).rows()) {
-                    while (row.next()) {
-                        versions.put(row.getLong(1), row.getLong(2));
-                    }
-                }
-            }
-            return versions;
+        return context.callByIndex("reading unpublished versions", "rebuild/read-unpublished", call -> {
+            call.add(stream);
+            return call.results().toMap(row -> row.getLong(1), row -> row.getLong(2));
         });
     }
 
     @Override
     public List<Example> unrouted(int stream, Map<String, Long> joinedFrom) {
-        return runner.withLongTimeout("finding events that a stream lacks", connection -> {
-            try (NamedStatement call = sql.prepare(connection, "rebuild/find-unrouted-events")) {
-                call.set("stream", stream)
-                        .set("joined_types", joinedFrom.keySet().toArray(String[]::new))
-                        .set(
-                                "joined_seqs",
-                                joinedFrom.values().stream()
-                                        .mapToLong(seq -> seq)
-                                        .toArray())
-                        .set("import_tenant", EntityRef.DEFAULT_TENANT)
-                        .set("import_type", BASELINE_TYPE);
-                return call.results().all(PostgresHistory::example);
-            }
+        return context.connectionRunner().withLongTimeout("finding events that a stream lacks", connection -> {
+            return context.prepare(connection, "rebuild/find-unrouted-events")
+                    .set("stream", stream)
+                    .set("joined_types", joinedFrom.keySet().toArray(String[]::new))
+                    .setLongs("joined_seqs", joinedFrom.values(), seq -> seq)
+                    .set("import_tenant", EntityRef.DEFAULT_TENANT)
+                    .set("import_type", BASELINE_TYPE)
+                    .query(PostgresHistory::example);
         });
     }
 
     @Override
     public List<Example> beforeImports(int stream) {
-        return runner.withLongTimeout("finding the events before an import", connection -> {
-            try (NamedStatement call = sql.prepare(connection, "rebuild/find-before-imports")) {
-                call.set("stream", stream)
-                        .set("import_tenant", EntityRef.DEFAULT_TENANT)
-                        .set("import_type", BASELINE_TYPE);
-                return call.results().all(PostgresHistory::example);
-            }
+        return context.connectionRunner().withLongTimeout("finding the events before an import", connection -> {
+            return context.prepare(connection, "rebuild/find-before-imports")
+                    .set("stream", stream)
+                    .set("import_tenant", EntityRef.DEFAULT_TENANT)
+                    .set("import_type", BASELINE_TYPE)
+                    .query(PostgresHistory::example);
         });
     }
 
@@ -228,29 +189,19 @@ public final class PostgresHistory implements History {
 
     @Override
     public boolean lacksAppliedEvents(Attachment child) {
-        return runner.withLongTimeout("comparing gates with the history", connection -> {
-            try (NamedStatement call = sql.prepare(connection, "rebuild/lacks-applied-events")) {
+        return context.connectionRunner().withLongTimeout("comparing gates with the history", connection -> {
+            try (NamedStatement call = context.prepare(connection, "rebuild/lacks-applied-events")) {
                 call.add(child.no());
-                try (ResultSet row = call.executeQuery()) {
-                    return row.next() && row.getBoolean(1);
-                }
+                return call.results().isTrue();
             }
         });
     }
 
     @Override
     public Map<Long, Gap> gaps(int stream, Collection<Long> entities) {
-        return runner.autocommit("reading gaps in the history", connection -> {
-            try (NamedStatement call = sql.prepare(connection, "jdbc/plan-by-index", "rebuild/read-history-gaps")) {
-                call.add(stream)
-                        .add(entities.stream().mapToLong(Long::longValue).toArray());
-                ResultSet row = call.results().skip(1).rows();
-                Map<Long, Gap> gaps = new HashMap<>();
-                while (row.next()) {
-                    gaps.put(row.getLong(1), gap(row));
-                }
-                return gaps;
-            }
+        return context.callByIndex("reading gaps in the history", "rebuild/read-history-gaps", call -> {
+            call.add(stream).add(entities.stream().mapToLong(Long::longValue).toArray());
+            return call.results().toMap(row -> row.getLong(1), PostgresHistory::gap);
         });
     }
 

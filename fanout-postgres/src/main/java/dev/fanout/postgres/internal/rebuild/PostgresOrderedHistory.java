@@ -18,13 +18,9 @@ import java.util.List;
 /** Reads the event history by {@code seq}. */
 public record PostgresOrderedHistory(StoreContext storeContext) implements OrderedHistory {
 
-    private interface Reader<R> {
-        R read(NamedStatement call) throws SQLException;
-    }
-
     @Override
     public long lastSequence() {
-        return read("rebuild/read-last-seq", call -> call.results().skip(1).number());
+        return read("rebuild/read-last-seq", call -> call.results().number());
     }
 
     @Override
@@ -34,10 +30,7 @@ public record PostgresOrderedHistory(StoreContext storeContext) implements Order
                     .set("after_seq", after)
                     .set("last_seq", upTo)
                     .set("limit", limit);
-            try (ResultSet row = call.results().skip(1).rows()) {
-                row.next();
-                return new Keys(unboxed(numbers(row, 1)), unboxed(numbers(row, 2)));
-            }
+            return call.results().one(row -> new Keys(unboxed(numbers(row, 1)), unboxed(numbers(row, 2))));
         });
     }
 
@@ -45,10 +38,7 @@ public record PostgresOrderedHistory(StoreContext storeContext) implements Order
     public List<Long> inTenantPartition(Collection<Long> entities, int partition, int size) {
         return read("rebuild/filter-tenant-partition", call -> {
             call.set("entities", unboxed(entities)).set("partitions", size).set("partition", partition);
-            try (ResultSet row = call.results().skip(1).rows()) {
-                row.next();
-                return numbers(row, 1);
-            }
+            return call.results().one(row -> numbers(row, 1));
         });
     }
 
@@ -56,7 +46,7 @@ public record PostgresOrderedHistory(StoreContext storeContext) implements Order
     public Events events(int stream, List<Long> sequences, long bytes) {
         return read("rebuild/read-events-by-seq", call -> {
             call.set("stream", stream).set("sequences", unboxed(sequences)).set("byte_limit", bytes);
-            try (ResultSet rows = call.results().skip(1).rows()) {
+            try (ResultSet rows = call.results().rows()) {
                 EventRowMapper events = new EventRowMapper(rows, storeContext.codec());
                 List<LogRecord> records = new ArrayList<>();
                 long last = 0;
@@ -73,29 +63,24 @@ public record PostgresOrderedHistory(StoreContext storeContext) implements Order
 
     @Override
     public void expectOrder(Rebuilding rebuild) {
-        storeContext
-                .connectionRunner()
-                .<Boolean, RuntimeException>transaction("rebuilding " + rebuild.child(), connection -> {
-                    try (NamedStatement call =
-                            storeContext.statements().prepare(connection, "jdbc/begin-open", "rebuild/expect-order")) {
-                        call.add(rebuild.no());
-                        return call.execute();
-                    }
-                });
+        storeContext.transaction("rebuilding " + rebuild.child(), "rebuild/expect-order", call -> {
+            call.add(rebuild.no());
+            return call.execute();
+        });
     }
 
     @Override
     public boolean isUnordered(Rebuilding rebuild) {
         return read("rebuild/read-unordered", call -> {
             call.add(rebuild.no());
-            return call.results().skip(1).any();
+            return call.results().any();
         });
     }
 
-    private <R> R read(String name, Reader<R> reader) {
+    private <R> R read(String name, StoreContext.Call<R> reader) {
         return storeContext.connectionRunner().autocommit("reading the history", connection -> {
-            try (NamedStatement call = storeContext.statements().prepare(connection, "jdbc/plan-by-index", name)) {
-                return reader.read(call);
+            try (NamedStatement call = storeContext.prepare(connection, "jdbc/plan-by-index", name)) {
+                return reader.on(call.skipping(1));
             } catch (SQLException e) {
                 throw SqlFailures.ofReading("reading the history", e);
             }

@@ -2,7 +2,6 @@
 package dev.fanout.postgres.internal.rebuild;
 
 import dev.fanout.HistoryPolicy;
-import dev.fanout.internal.store.FencedException;
 import dev.fanout.internal.store.Lease;
 import dev.fanout.internal.store.Pruning;
 import dev.fanout.jdbc.internal.NamedStatement;
@@ -12,13 +11,11 @@ import dev.fanout.postgres.internal.jdbc.SqlFailures;
 import dev.fanout.postgres.internal.jdbc.Statements;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
 import java.sql.Connection;
-import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -41,25 +38,17 @@ public final class PostgresPruning implements Pruning {
 
     @Override
     public Map<Integer, HistoryPolicy> policies() {
-        return runner.autocommit("reading history policies", connection -> {
-            Map<Integer, HistoryPolicy> policies = new HashMap<>();
-            try (PreparedStatement statement = connection.prepareStatement(sql.get("rebuild/read-history-policies"));
-                    ResultSet row = statement.executeQuery()) {
-                while (row.next()) {
-                    policies.put(row.getInt(1), HistoryPolicy.parse(row.getString(2)));
-                }
-            }
-            return policies;
-        });
+        return context.call(
+                "reading history policies",
+                "rebuild/read-history-policies",
+                call -> call.results().toMap(row -> row.getInt(1), row -> HistoryPolicy.parse(row.getString(2))));
     }
 
     @Override
     public void setPolicy(int stream, HistoryPolicy policy) {
-        runner.transaction("setting a history policy", connection -> {
-            try (NamedStatement call = sql.prepare(connection, "jdbc/begin-open", "topology/set-history-policy")) {
-                call.add(policy.toString()).add(stream);
-                return call.execute();
-            }
+        context.transaction("setting a history policy", "topology/set-history-policy", call -> {
+            call.add(policy.toString()).add(stream);
+            return call.execute();
         });
     }
 
@@ -70,26 +59,19 @@ public final class PostgresPruning implements Pruning {
 
     @Override
     public Set<PrunedType> prunedTypes() {
-        return runner.autocommit("reading pruned event types", connection -> {
-            try (NamedStatement call = sql.prepare(connection, "rebuild/read-pruned-types")) {
-                return Set.copyOf(
-                        call.results().all(row -> new PrunedType(row.getInt(1), row.getString(2), row.getString(3))));
-            }
-        });
+        return context.call(
+                "reading pruned event types",
+                "rebuild/read-pruned-types",
+                call -> Set.copyOf(
+                        call.query(row -> new PrunedType(row.getInt(1), row.getString(2), row.getString(3)))));
     }
 
     /** Reads a time for each stream. */
     private Map<Integer, Instant> cutoffs(String query) {
-        return runner.autocommit("reading pruned streams", connection -> {
-            Map<Integer, Instant> streams = new HashMap<>();
-            try (PreparedStatement statement = connection.prepareStatement(sql.get(query));
-                    ResultSet row = statement.executeQuery()) {
-                while (row.next()) {
-                    streams.put(row.getInt(1), EventRowMapper.instant(row.getLong(2)));
-                }
-            }
-            return streams;
-        });
+        return context.call(
+                "reading pruned streams",
+                query,
+                call -> call.results().toMap(row -> row.getInt(1), row -> EventRowMapper.instant(row.getLong(2))));
     }
 
     @Override
@@ -104,25 +86,18 @@ public final class PostgresPruning implements Pruning {
 
     @Override
     public Progress resume() {
-        runner.transaction("checking the progress of pruning", connection -> {
-            try (NamedStatement call = sql.prepare(connection, "jdbc/begin-engine", "rebuild/reset-history-scans")) {
-                call.add(context.idleTimeout());
-                return call.execute();
+        context.engineTransaction(
+                "checking the progress of pruning", "rebuild/reset-history-scans", NamedStatement::execute);
+        return context.engineTransaction("reading the progress of pruning", "rebuild/resume-history-scans", call -> {
+            ResultSet row = call.results().rows();
+            Map<List<Integer>, Scan> scans = new HashMap<>();
+            long horizon = 0;
+            while (row.next()) {
+                Scan scan = new Scan(Set.of((Integer[]) row.getArray(2).getArray()), row.getLong(3));
+                scans.put(List.of((Integer[]) row.getArray(1).getArray()), scan);
+                horizon = row.getLong(4);
             }
-        });
-        return runner.transaction("reading the progress of pruning", connection -> {
-            try (NamedStatement call = sql.prepare(connection, "jdbc/begin-engine", "rebuild/resume-history-scans")) {
-                call.add(context.idleTimeout());
-                ResultSet row = call.results().skip(2).rows();
-                Map<List<Integer>, Scan> scans = new HashMap<>();
-                long horizon = 0;
-                while (row.next()) {
-                    Scan scan = new Scan(Set.of((Integer[]) row.getArray(2).getArray()), row.getLong(3));
-                    scans.put(List.of((Integer[]) row.getArray(1).getArray()), scan);
-                    horizon = row.getLong(4);
-                }
-                return new Progress(horizon, scans);
-            }
+            return new Progress(horizon, scans);
         });
     }
 
@@ -166,9 +141,7 @@ public final class PostgresPruning implements Pruning {
                             .set("now_micros", EventRowMapper.micros(now))
                             .set("after_seq", after)
                             .set("limit", limit)
-                            .add(lease.resource())
-                            .add(lease.node())
-                            .add(lease.token());
+                            .addLease(lease);
                     ResultSet row = call.results().skip(3).rows();
                     Batch batch = batch(row);
                     if (row.getBoolean(5)) {
@@ -176,9 +149,7 @@ public final class PostgresPruning implements Pruning {
                     }
                     return batch;
                 } catch (SQLException e) {
-                    if (SqlFailures.fenced(e)) {
-                        throw new FencedException(lease);
-                    }
+                    SqlFailures.throwIfFenced(e, lease);
                     if (LOCK_NOT_AVAILABLE.equals(e.getSQLState())) {
                         throw new LockTimeout(e);
                     }
@@ -191,10 +162,7 @@ public final class PostgresPruning implements Pruning {
     }
 
     private void deleteEntities(Connection connection, long limit) throws SQLException {
-        try (NamedStatement call = sql.prepare(connection, "rebuild/delete-generated-entities")) {
-            call.add(limit);
-            call.execute();
-        }
+        sql.run(connection, "rebuild/delete-generated-entities", limit);
     }
 
     private static Batch batch(ResultSet row) throws SQLException {
@@ -220,16 +188,10 @@ public final class PostgresPruning implements Pruning {
     @Override
     public Set<Integer> prunable(Set<Integer> streams, Instant before) {
         return runner.withLongTimeout("finding prunable history", connection -> {
-            Set<Integer> found = new HashSet<>();
             try (NamedStatement call = sql.prepare(connection, "rebuild/find-prunable")) {
                 call.add(streams.stream().mapToInt(Integer::intValue).toArray()).add(EventRowMapper.micros(before));
-                try (ResultSet row = call.executeQuery()) {
-                    while (row.next()) {
-                        found.add(row.getInt(1));
-                    }
-                }
+                return Set.copyOf(call.query(row -> row.getInt(1)));
             }
-            return found;
         });
     }
 
@@ -239,10 +201,7 @@ public final class PostgresPruning implements Pruning {
         return runner.withLongTimeout("pruning history", connection -> {
             try (NamedStatement call = sql.prepare(connection, "rebuild/prune-history")) {
                 call.set("after_seq", after).set("cutoff_micros", moment).set("limit", limit);
-                try (ResultSet row = call.executeQuery()) {
-                    row.next();
-                    return new Pruned(row.getLong(1), row.getLong(2));
-                }
+                return call.results().one(row -> new Pruned(row.getLong(1), row.getLong(2)));
             }
         });
     }

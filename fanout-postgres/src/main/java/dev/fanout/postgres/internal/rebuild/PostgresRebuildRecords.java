@@ -22,7 +22,6 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -56,23 +55,17 @@ public final class PostgresRebuildRecords implements RebuildRecords {
 
     @Override
     public boolean forceSwitch(String child) {
-        return connectionRunner.<Boolean, RuntimeException>transaction("forcing the switch of " + child, connection -> {
-            try (NamedStatement call = statements.prepare(connection, "jdbc/begin-open", "rebuild/force-switch")) {
-                call.add(child);
-                return call.results().skip(1).any();
-            }
+        return storeContext.transaction("forcing the switch of " + child, "rebuild/force-switch", call -> {
+            call.add(child);
+            return call.queryAny();
         });
     }
 
     @Override
     public boolean checkStoreId(Attachment attachment, String storeId) {
-        return connectionRunner.<Boolean, RuntimeException>transaction("checking a derived store's id", connection -> {
-            try (NamedStatement call = statements.prepare(connection, "jdbc/begin-open", "rebuild/check-store-id")) {
-                call.addCause(storeId).add(attachment.no());
-                try (ResultSet row = call.results().skip(1).rows()) {
-                    return row.next() && row.getBoolean(1);
-                }
-            }
+        return storeContext.transaction("checking a derived store's id", "rebuild/check-store-id", call -> {
+            call.addCause(storeId).add(attachment.no());
+            return call.results().isTrue();
         });
     }
 
@@ -87,13 +80,9 @@ public final class PostgresRebuildRecords implements RebuildRecords {
     }
 
     private Optional<Rebuild> report(String child, int no) {
-        return connectionRunner.autocommit("reading a rebuild", connection -> {
-            try (NamedStatement call = statements.prepare(connection, "rebuild/read-rebuild")) {
-                call.add(child).add(no);
-                try (ResultSet row = call.executeQuery()) {
-                    return row.next() ? Optional.of(report(child, row)) : Optional.empty();
-                }
-            }
+        return storeContext.call("reading a rebuild", "rebuild/read-rebuild", call -> {
+            call.add(child).add(no);
+            return call.queryFirst(row -> report(child, row));
         });
     }
 
@@ -115,27 +104,17 @@ public final class PostgresRebuildRecords implements RebuildRecords {
 
     @Override
     public Optional<Beginning> beginning(String child) {
-        return connectionRunner.autocommit("reading a child's beginning", connection -> {
-            try (NamedStatement call = statements.prepare(connection, "rebuild/read-beginning")) {
-                call.add(child);
-                try (ResultSet row = call.executeQuery()) {
-                    return row.next()
-                            ? Optional.of(new Beginning(EventRowMapper.instant(row.getLong(1)), row.getLong(2)))
-                            : Optional.empty();
-                }
-            }
+        return storeContext.call("reading a child's beginning", "rebuild/read-beginning", call -> {
+            call.add(child);
+            return call.queryFirst(row -> new Beginning(EventRowMapper.instant(row.getLong(1)), row.getLong(2)));
         });
     }
 
     @Override
     public boolean isOwned(String child) {
-        return connectionRunner.autocommit("checking for partition owners", connection -> {
-            try (NamedStatement call = statements.prepare(connection, "rebuild/is-owned")) {
-                call.add(child);
-                try (ResultSet row = call.executeQuery()) {
-                    return row.next() && row.getBoolean(1);
-                }
-            }
+        return storeContext.call("checking for partition owners", "rebuild/is-owned", call -> {
+            call.add(child);
+            return call.results().isTrue();
         });
     }
 
@@ -169,9 +148,7 @@ public final class PostgresRebuildRecords implements RebuildRecords {
                         .add(rebuild.no())
                         .add(from.name())
                         .add(channel)
-                        .add(lease.resource())
-                        .add(lease.node())
-                        .add(lease.token());
+                        .addLease(lease);
                 return call.results().skip(openingResults).any();
             }
         });
@@ -185,9 +162,7 @@ public final class PostgresRebuildRecords implements RebuildRecords {
                 call.add(storeContext.idleTimeout())
                         .addCause(Causes.storable(cause))
                         .add(rebuild.no())
-                        .add(lease.resource())
-                        .add(lease.node())
-                        .add(lease.token());
+                        .addLease(lease);
                 return call.execute();
             }
         });
@@ -195,38 +170,26 @@ public final class PostgresRebuildRecords implements RebuildRecords {
 
     @Override
     public Map<Long, Versions> parkedBefore(Rebuilding rebuild, int partition) {
-        return connectionRunner.autocommit("reading the events that were parked before a rebuild", connection -> {
-            Map<Long, Versions> parked = new HashMap<>();
-            try (NamedStatement call =
-                    statements.prepare(connection, "jdbc/plan-by-index", "rebuild/read-parked-before")) {
-                call.set("attachment", rebuild.attachment()).set("partition", partition);
-                try (ResultSet row = call.results().skip(1).rows()) {
-                    while (row.next()) {
-                        parked.put(row.getLong(1), new Versions(row.getLong(2), row.getLong(3)));
-                    }
-                }
-            }
-            return parked;
-        });
+        return storeContext.callByIndex(
+                "reading the events that were parked before a rebuild", "rebuild/read-parked-before", call -> {
+                    call.set("attachment", rebuild.attachment()).set("partition", partition);
+                    return call.results()
+                            .toMap(row -> row.getLong(1), row -> new Versions(row.getLong(2), row.getLong(3)));
+                });
     }
 
     @Override
     public Place place(Rebuilding rebuild, int partition) {
-        return connectionRunner.autocommit("reading a rebuild's progress", connection -> {
-            try (NamedStatement call = statements.prepare(connection, "rebuild/read-backfill-checkpoint")) {
-                call.add(rebuild.no()).add(partition);
-                try (ResultSet row = call.executeQuery()) {
-                    return row.next()
-                            ? new Place(
-                                    row.getLong(1),
-                                    row.getLong(2),
-                                    row.getLong(3),
-                                    row.getLong(4),
-                                    row.getLong(5),
-                                    row.getBoolean(6))
-                            : Place.START;
-                }
-            }
+        return storeContext.call("reading a rebuild's progress", "rebuild/read-backfill-checkpoint", call -> {
+            call.add(rebuild.no()).add(partition);
+            return call.queryFirst(row -> new Place(
+                            row.getLong(1),
+                            row.getLong(2),
+                            row.getLong(3),
+                            row.getLong(4),
+                            row.getLong(5),
+                            row.getBoolean(6)))
+                    .orElse(Place.START);
         });
     }
 
@@ -250,9 +213,7 @@ public final class PostgresRebuildRecords implements RebuildRecords {
                         .set("applied", to.applied())
                         .set("finished", to.through())
                         .set("rebuild", rebuild.no())
-                        .add(lease.resource())
-                        .add(lease.node())
-                        .add(lease.token());
+                        .addLease(lease);
                 return call.execute();
             }
         });

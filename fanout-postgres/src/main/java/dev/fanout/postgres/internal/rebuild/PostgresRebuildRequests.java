@@ -5,13 +5,10 @@ import dev.fanout.Rebuilds.Option;
 import dev.fanout.internal.store.Causes;
 import dev.fanout.internal.store.RebuildRecords.Order;
 import dev.fanout.internal.store.RebuildRequests;
-import dev.fanout.jdbc.internal.MultiResults;
 import dev.fanout.jdbc.internal.NamedStatement;
 import dev.fanout.postgres.internal.jdbc.PooledConnectionRunner;
 import dev.fanout.postgres.internal.jdbc.Statements;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
-import java.sql.Connection;
-import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -41,8 +38,8 @@ public final class PostgresRebuildRequests implements RebuildRequests {
     @Override
     public void submit(Request request, Duration timeout) {
         String channel = storeContext.channelNames().released();
-        connectionRunner.<Boolean, RuntimeException>transaction("requesting a rebuild", connection -> {
-            configure(connection);
+        connectionRunner.transaction("requesting a rebuild", connection -> {
+            statements.run(connection, "jdbc/begin-open");
             try (NamedStatement call = statements.prepare(connection, "rebuild/submit-rebuild-request")) {
                 call.set("id", request.id().toString())
                         .set("child", request.child())
@@ -56,12 +53,10 @@ public final class PostgresRebuildRequests implements RebuildRequests {
 
     @Override
     public List<Request> pending() {
-        return connectionRunner.autocommit("reading rebuild requests", connection -> {
-            try (PreparedStatement statement =
-                    connection.prepareStatement(statements.get("rebuild/list-rebuild-requests"))) {
-                return MultiResults.of(statement).all(PostgresRebuildRequests::request);
-            }
-        });
+        return storeContext.call(
+                "reading rebuild requests",
+                "rebuild/list-rebuild-requests",
+                call -> call.query(PostgresRebuildRequests::request));
     }
 
     private static Request request(ResultSet row) throws SQLException {
@@ -78,8 +73,8 @@ public final class PostgresRebuildRequests implements RebuildRequests {
 
     @Override
     public void refuse(UUID id, String reason) {
-        connectionRunner.<Boolean, RuntimeException>transaction("closing a rebuild request", connection -> {
-            configure(connection);
+        connectionRunner.transaction("closing a rebuild request", connection -> {
+            statements.run(connection, "jdbc/begin-open");
             try (NamedStatement call = statements.prepare(connection, "rebuild/refuse-rebuild-request")) {
                 call.addCause(Causes.storable(reason)).add(id.toString());
                 return call.execute();
@@ -89,18 +84,9 @@ public final class PostgresRebuildRequests implements RebuildRequests {
 
     @Override
     public Optional<Answer> answer(UUID id) {
-        return connectionRunner.autocommit("reading the answer to a rebuild request", connection -> {
-            try (NamedStatement call = statements.prepare(connection, "rebuild/read-rebuild-answer")) {
-                call.add(id.toString());
-                return call.results().all(row -> new Answer(Optional.ofNullable(row.getString(1)))).stream()
-                        .findFirst();
-            }
+        return storeContext.call("reading the answer to a rebuild request", "rebuild/read-rebuild-answer", call -> {
+            call.add(id.toString());
+            return call.queryFirst(row -> new Answer(Optional.ofNullable(row.getString(1))));
         });
-    }
-
-    private void configure(Connection connection) throws SQLException {
-        try (PreparedStatement statement = connection.prepareStatement(statements.get("jdbc/begin-open"))) {
-            statement.execute();
-        }
     }
 }

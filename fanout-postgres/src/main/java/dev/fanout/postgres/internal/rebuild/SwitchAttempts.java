@@ -73,12 +73,11 @@ record SwitchAttempts(StoreContext context) {
     boolean store(
             Connection connection, int rebuild, @Nullable Blocker blocker, @Nullable String cause, Duration maxPause)
             throws SQLException {
-        try (NamedStatement call = context.prepare(connection, "copies/store-attempt")) {
-            call.set("rebuild", rebuild)
-                    .set("blocked_by", blocker == null ? null : blocker.name())
-                    .setCause("cause", cause == null ? null : Causes.storable(cause))
-                    .set("max_pause", maxPause.toSeconds());
-            return call.results().any();
-        }
+        return context.prepare(connection, "copies/store-attempt")
+                .set("rebuild", rebuild)
+                .set("blocked_by", blocker == null ? null : blocker.name())
+                .setCause("cause", cause == null ? null : Causes.storable(cause))
+                .set("max_pause", maxPause.toSeconds())
+                .queryAny();
     }
 }

@@ -9,7 +9,6 @@ import dev.fanout.postgres.internal.rebuild.PostgresTableCopies.State;
 import dev.fanout.postgres.internal.rebuild.SwitchAttempts.LockHolder;
 import dev.fanout.postgres.internal.rebuild.TableSet.Counts;
 import java.sql.Connection;
-import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Savepoint;
 import java.time.Duration;
@@ -180,10 +179,7 @@ final class TableSwitch {
     private Progress readProgress() throws SQLException {
         try (NamedStatement call = context.prepare(connection, "copies/count-ahead")) {
             call.set("rebuild", state.no());
-            try (ResultSet row = call.executeQuery()) {
-                row.next();
-                return new Progress(row.getLong(1), row.getLong(2));
-            }
+            return call.results().one(row -> new Progress(row.getLong(1), row.getLong(2)));
         }
     }
 }

@@ -9,10 +9,7 @@ import dev.fanout.internal.store.Layout.Attachment;
 import dev.fanout.jdbc.internal.NamedStatement;
 import dev.fanout.postgres.internal.jdbc.Statements;
 import java.sql.Connection;
-import java.sql.PreparedStatement;
-import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.util.ArrayList;
 import java.util.List;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -21,40 +18,34 @@ import org.slf4j.LoggerFactory;
  * Renames children and changes the kind of projections, in the caller's transaction. Both keep the attachment number,
  * and with it the cursors, gates and parked events. The caller must have locked the child's stream.
  */
-final class ChildChanges {
+record ChildChanges(Statements statements) {
 
     private static final Logger LOG = LoggerFactory.getLogger(ChildChanges.class);
-
-    private final Statements statements;
-
-    ChildChanges(Statements statements) {
-        this.statements = statements;
-    }
 
     /** Renames a stored child. Locks attachments, then the queue and the rebuild, then leases. */
     void rename(Connection connection, String child, String newName, List<Stored> all) throws SQLException {
         DeclarationChanges.checkNewName(child, newName, all, hasWork(connection, newName));
         List<String> generations = lockGenerations(connection, child);
-        execute(connection, "topology/clear-name", newName, newName, newName, newName);
+        statements.run(connection, "topology/clear-name", newName, newName, newName, newName);
         try (NamedStatement call = statements.prepare(connection, "topology/rename-queue-and-rebuild")) {
             call.set("child", child).set("new_name", newName);
             call.execute();
         }
         for (String generation : generations) {
-            execute(connection, "topology/raise-tokens", generation);
+            statements.run(connection, "topology/raise-tokens", generation);
         }
-        execute(connection, "topology/raise-rebuild-token", child, newName);
-        execute(connection, "topology/rename-child", child, newName);
+        statements.run(connection, "topology/raise-rebuild-token", child, newName);
+        statements.run(connection, "topology/rename-child", child, newName);
         reserve(connection, child, newName);
         LOG.info("renaming child={} to {}", child, newName);
     }
 
     void reserve(Connection connection, String formerName, String newName) throws SQLException {
-        execute(connection, "topology/reserve-name", formerName, newName);
+        statements.run(connection, "topology/reserve-name", formerName, newName);
     }
 
     void release(Connection connection, String formerName) throws SQLException {
-        execute(connection, "topology/release-name", formerName);
+        statements.run(connection, "topology/release-name", formerName);
     }
 
     /** Stores the declared kind of a projection, if it differs. */
@@ -62,7 +53,7 @@ final class ChildChanges {
         if (!DeclarationChanges.isKindChange(declared.kind(), stored)) {
             return;
         }
-        execute(connection, "topology/set-kind", declared.kind(), declared.name(), declared.kind());
+        statements.run(connection, "topology/set-kind", declared.kind(), declared.name(), declared.kind());
         if (List.of(declared.kind(), stored.kind()).contains(Kind.TRANSACTIONAL.name())) {
             LOG.warn(
                     "child={} changes from {} to {} and continues at its cursor; if it now writes to another store,"
@@ -77,37 +68,15 @@ final class ChildChanges {
     }
 
     private boolean hasWork(Connection connection, String child) throws SQLException {
-        try (PreparedStatement statement = connection.prepareStatement(statements.get("topology/has-work"))) {
-            bind(statement, child, child);
-            try (ResultSet row = statement.executeQuery()) {
-                return row.next() && row.getBoolean(1);
-            }
+        try (NamedStatement call = statements.prepare(connection, "topology/has-work")) {
+            return call.add(child).add(child).results().isTrue();
         }
     }
 
     private List<String> lockGenerations(Connection connection, String child) throws SQLException {
-        try (PreparedStatement statement = connection.prepareStatement(statements.get("topology/lock-generations"))) {
-            bind(statement, child);
-            List<String> names = new ArrayList<>();
-            try (ResultSet rows = statement.executeQuery()) {
-                while (rows.next()) {
-                    names.add(rows.getString(1));
-                }
-            }
-            return names;
-        }
-    }
-
-    private void execute(Connection connection, String name, String... parameters) throws SQLException {
-        try (PreparedStatement statement = connection.prepareStatement(statements.get(name))) {
-            bind(statement, parameters);
-            statement.execute();
-        }
-    }
-
-    private static void bind(PreparedStatement statement, String... parameters) throws SQLException {
-        for (int i = 0; i < parameters.length; i++) {
-            statement.setString(i + 1, parameters[i]);
-        }
+        return statements
+                .prepare(connection, "topology/lock-generations")
+                .add(child)
+                .query(row -> row.getString(1));
     }
 }

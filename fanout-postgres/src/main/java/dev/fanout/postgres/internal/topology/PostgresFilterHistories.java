@@ -8,60 +8,33 @@ import dev.fanout.internal.store.FilterHistories;
 import dev.fanout.internal.store.Layout.Attachment;
 import dev.fanout.jdbc.internal.MultiResults;
 import dev.fanout.jdbc.internal.NamedStatement;
-import dev.fanout.postgres.internal.jdbc.PooledConnectionRunner;
-import dev.fanout.postgres.internal.jdbc.Statements;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
+import dev.fanout.postgres.internal.jdbc.StoreContext.Call;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.Collection;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** Stores the filter histories of children and declared instances, and finds the events that wait for an awaited filter. */
-public final class PostgresFilterHistories implements FilterHistories {
-
-    private final PooledConnectionRunner connectionRunner;
-    private final Statements statements;
-
-    public PostgresFilterHistories(StoreContext storeContext) {
-        this.connectionRunner = storeContext.connectionRunner();
-        this.statements = storeContext.statements();
-    }
+public record PostgresFilterHistories(StoreContext storeContext) implements FilterHistories {
 
     @Override
     public Map<String, FilterHistory> filterHistories(Collection<String> children) {
-        return connectionRunner.autocommit("reading filter histories", connection -> {
-            try (NamedStatement call = statements.prepare(connection, "topology/read-filter-histories")) {
-                call.add(children.toArray(String[]::new));
-                try (ResultSet rows = call.executeQuery()) {
-                    Map<String, FilterHistory> histories = new HashMap<>();
-                    while (rows.next()) {
-                        List<String> filters =
-                                List.of((String[]) rows.getArray(3).getArray());
-                        histories.put(
-                                rows.getString(1),
-                                new FilterHistory(
-                                        rows.getString(2), filters, texts(rows, 4), texts(rows, 5), texts(rows, 6)));
-                    }
-                    return histories;
-                }
-            }
+        return storeContext.call("reading filter histories", "topology/read-filter-histories", call -> {
+            call.add(children.toArray(String[]::new));
+            return call.results().toMap(row -> row.getString(1), PostgresFilterHistories::history);
         });
     }
 
     @Override
     public String currentFilter(String child) {
-        return read(
-                        "reading the filter of " + child,
-                        "topology/read-current-filter",
-                        call -> call.set("child", child),
-                        row -> row.getString(1))
-                .stream()
-                .findFirst()
-                .orElse("");
+        return storeContext.call("reading the filter of " + child, "topology/read-current-filter", call -> {
+            call.set("child", child);
+            return call.queryFirst(row -> row.getString(1)).orElse("");
+        });
     }
 
     @Override
@@ -168,30 +141,28 @@ public final class PostgresFilterHistories implements FilterHistories {
                 row -> new Claim(row.getLong(1), row.getLong(2), row.getInt(3), row.getLong(4), row.getLong(5), 0));
     }
 
+    private static FilterHistory history(ResultSet row) throws SQLException {
+        List<String> filters = List.of((String[]) row.getArray(3).getArray());
+        return new FilterHistory(row.getString(2), filters, texts(row, 4), texts(row, 5), texts(row, 6));
+    }
+
     private static Set<String> texts(ResultSet row, int column) throws SQLException {
         return Set.of((String[]) row.getArray(column).getArray());
     }
 
-    @FunctionalInterface
-    private interface Binder {
-        void bind(NamedStatement call) throws SQLException;
-    }
-
-    private void write(String what, String statement, Binder binder) {
-        connectionRunner.transaction(what, connection -> {
-            try (NamedStatement call = statements.prepare(connection, statement)) {
-                binder.bind(call);
+    private void write(String what, String statement, Call<?> binder) {
+        storeContext.connectionRunner().transaction(what, connection -> {
+            try (NamedStatement call = storeContext.prepare(connection, statement)) {
+                binder.on(call);
                 return call.executeUpdate();
             }
         });
     }
 
-    private <R> List<R> read(String what, String statement, Binder binder, MultiResults.Reader<R> reader) {
-        return connectionRunner.autocommit(what, connection -> {
-            try (NamedStatement call = statements.prepare(connection, statement)) {
-                binder.bind(call);
-                return call.results().all(reader);
-            }
+    private <R> List<R> read(String what, String statement, Call<?> binder, MultiResults.Reader<R> reader) {
+        return storeContext.call(what, statement, call -> {
+            binder.on(call);
+            return call.query(reader);
         });
     }
 }

@@ -18,7 +18,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Repairs what a restore or a copy leaves behind: sequences that are behind their data, and a template's identity. */
-public final class RestoredDatabaseRepair {
+public record RestoredDatabaseRepair(StoreContext storeContext) {
 
     private static final Logger LOG = LoggerFactory.getLogger(RestoredDatabaseRepair.class);
 
@@ -28,12 +28,6 @@ public final class RestoredDatabaseRepair {
     private static final String MAY_NOT_RAISE = "FO008";
     private static final String LOCK_NOT_AVAILABLE = "55P03";
     private static final String DEADLOCK = "40P01";
-
-    private final StoreContext storeContext;
-
-    public RestoredDatabaseRepair(StoreContext storeContext) {
-        this.storeContext = storeContext;
-    }
 
     /** Runs when the store opens, before this process draws from any sequence. */
     public void prepare(ServerInfo serverInfo) {
@@ -45,11 +39,10 @@ public final class RestoredDatabaseRepair {
     }
 
     private void adoptAndCheck() {
-        storeContext.connectionRunner().<Boolean, RuntimeException>transaction("checking the sequences", connection -> {
-            String sql = storeContext.statements().chain("jdbc/begin-open", "topology/adopt-copy");
-            try (PreparedStatement adopt = connection.prepareStatement(sql)) {
-                adopt.execute();
-            }
+        storeContext.connectionRunner().transaction("checking the sequences", connection -> {
+            storeContext
+                    .prepare(connection, "jdbc/begin-open", "topology/adopt-copy")
+                    .run();
             checkSequences(connection);
             return true;
         });
