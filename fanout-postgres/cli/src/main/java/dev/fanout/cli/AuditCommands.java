@@ -145,8 +145,7 @@ final class AuditCommands implements Action {
                         "Correct the entries yourself, or implement AuditedStore.repair and canRepair.");
             }
             if (max == null && reviewed.findings() == 0) {
-                session.output().result(AuditReport.json(reviewed), reviewed.name() + " has no findings.");
-                return Exit.OK;
+                return session.succeed(AuditReport.json(reviewed), reviewed.name() + " has no findings.");
             }
             int cap = max != null ? max : (int) Math.min(reviewed.findings(), Audit.MAX_REPAIRS);
             confirm(session, reviewed, cap);
@@ -173,8 +172,7 @@ final class AuditCommands implements Action {
             String repaired =
                     "Repaired " + entries(audit.repaired() - reviewed.repaired()) + " of " + audit.name() + ".";
             if (audit.findings() == 0) {
-                session.output().result(json, repaired);
-                return Exit.OK;
+                return session.succeed(json, repaired);
             }
             session.output()
                     .result(
@@ -263,11 +261,8 @@ final class AuditCommands implements Action {
                     "delete the state and the findings of the audit " + audit.name()
                             + ". Its store stays as it is. A node that still declares the audit starts it again");
             boolean changed = session.fanout().audits().remove(audit.name());
-            session.output()
-                    .result(
-                            Json.object("audit", audit.name(), "changed", changed),
-                            "Removed the audit " + audit.name() + ".");
-            return Exit.OK;
+            return session.succeed(
+                    Json.object("audit", audit.name(), "changed", changed), "Removed the audit " + audit.name() + ".");
         }
     }
 

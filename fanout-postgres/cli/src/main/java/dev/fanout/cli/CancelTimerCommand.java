@@ -31,8 +31,7 @@ final class CancelTimerCommand implements Action {
                     timer + " has fired or does not exist",
                     "Check the key and --tenant. To list the waiting timers: " + session.command("timers"));
         }
-        session.output().result(Json.object("tenant", tenant.orDefault(), "key", key), "Cancelled the timer.");
-        return Exit.OK;
+        return session.succeed(Json.object("tenant", tenant.orDefault(), "key", key), "Cancelled the timer.");
     }
 
     private boolean cancel(Fanout<Connection> fanout) {

@@ -14,11 +14,9 @@ final class ChildCommands {
     private ChildCommands() {}
 
     private static Exit report(Session session, String child, String state, boolean changed, String advice) {
-        session.output()
-                .result(
-                        Json.object("child", child, "state", state, "changed", changed),
-                        child + (changed ? " is now " : " is already ") + state + "." + advice);
-        return Exit.OK;
+        return session.succeed(
+                Json.object("child", child, "state", state, "changed", changed),
+                child + (changed ? " is now " : " is already ") + state + "." + advice);
     }
 
     @Command(name = "pause", description = "Stop delivering to a child. It keeps its position.")
@@ -43,11 +41,9 @@ final class ChildCommands {
         public Exit run(Session session) {
             session.requireAttached(child);
             boolean changed = session.fanout().children().resume(child);
-            session.output()
-                    .result(
-                            Json.object("child", child, "state", "attached", "changed", changed),
-                            child + (changed ? " is resumed." : " is not paused."));
-            return Exit.OK;
+            return session.succeed(
+                    Json.object("child", child, "state", "attached", "changed", changed),
+                    child + (changed ? " is resumed." : " is not paused."));
         }
     }
 
@@ -79,11 +75,9 @@ final class ChildCommands {
                         "shorten the delay of " + child + " to " + text + ", and deliver all older events at once");
             }
             boolean changed = session.fanout().children().delay(child, delay);
-            session.output()
-                    .result(
-                            Json.object("child", child, "delayMillis", delay.toMillis(), "changed", changed),
-                            child + (changed ? " now has" : " already has") + " a delay of " + text + ".");
-            return Exit.OK;
+            return session.succeed(
+                    Json.object("child", child, "delayMillis", delay.toMillis(), "changed", changed),
+                    child + (changed ? " now has" : " already has") + " a delay of " + text + ".");
         }
     }
 

@@ -78,8 +78,7 @@ final class Cli {
         if (parsed.isVersionHelpRequested()) {
             String version =
                     Objects.requireNonNullElse(Cli.class.getPackage().getImplementationVersion(), "unpackaged");
-            session.output().result(Json.object("version", version), "fanout " + version);
-            return Exit.OK;
+            return session.succeed(Json.object("version", version), "fanout " + version);
         }
         if (path.stream().anyMatch(CommandLine::isUsageHelpRequested)) {
             terminal.out().print(command.getUsageMessage(Ansi.OFF));

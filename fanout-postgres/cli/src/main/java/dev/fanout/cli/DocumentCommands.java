@@ -202,14 +202,12 @@ final class DocumentCommands {
                         session, "cancel " + subject + "; the documents that it has not reached stay as they are");
             }
             boolean changed = refresh.isPresent() && session.fanout().rebuilds().cancelDocumentRefresh(number);
-            session.output()
-                    .result(
-                            Json.object("definition", name, "refresh", number, "changed", changed),
-                            changed
-                                    ? "Cancelled " + subject + "."
-                                    : "There is no " + subject
-                                            + " to cancel. It may have finished, or been merged into another.");
-            return Exit.OK;
+            return session.succeed(
+                    Json.object("definition", name, "refresh", number, "changed", changed),
+                    changed
+                            ? "Cancelled " + subject + "."
+                            : "There is no " + subject
+                                    + " to cancel. It may have finished, or been merged into another.");
         }
     }
 

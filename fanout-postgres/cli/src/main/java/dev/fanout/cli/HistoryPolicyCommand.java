@@ -2,11 +2,9 @@
 package dev.fanout.cli;
 
 import dev.fanout.HistoryPolicy;
-import dev.fanout.Inspector;
 import dev.fanout.Rebuilds;
 import dev.fanout.internal.text.Units;
 import java.time.Duration;
-import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -34,7 +32,7 @@ final class HistoryPolicyCommand implements Action {
     @Override
     public Exit run(Session session) {
         Optional<HistoryPolicy> wanted = Optional.ofNullable(policy).map(HistoryPolicyCommand::parse);
-        Duration retention = retention(session);
+        Duration retention = session.stream(stream).retention();
         Rebuilds<?> rebuilds = session.fanout().rebuilds();
         Optional<HistoryPolicy> before = rebuilds.historyPolicy(stream);
         boolean changes = wanted.isPresent() && !wanted.equals(before);
@@ -47,22 +45,13 @@ final class HistoryPolicyCommand implements Action {
         }
         Optional<HistoryPolicy> stored = wanted.or(() -> before);
         HistoryPolicy shown = stored.orElse(HistoryPolicy.all());
-        session.output()
-                .result(
-                        Json.object(
-                                "stream",
-                                stream,
-                                "policy",
-                                shown.toString(),
-                                "set",
-                                stored.isPresent(),
-                                "changed",
-                                changes),
-                        stored.isEmpty()
-                                ? stream + " has no history policy: it keeps all events, or follows its parent stream."
-                                : stream + " has the history policy " + shown + ". Every event stays for at least the"
-                                        + " log's retention, " + Units.duration(retention) + ".");
-        return Exit.OK;
+        return session.succeed(
+                Json.object(
+                        "stream", stream, "policy", shown.toString(), "set", stored.isPresent(), "changed", changes),
+                stored.isEmpty()
+                        ? stream + " has no history policy: it keeps all events, or follows its parent stream."
+                        : stream + " has the history policy " + shown + ". Every event stays for at least the"
+                                + " log's retention, " + Units.duration(retention) + ".");
     }
 
     private static HistoryPolicy parse(String text) {
@@ -71,19 +60,6 @@ final class HistoryPolicyCommand implements Action {
         } catch (IllegalArgumentException invalid) {
             throw CommandFailure.usage(String.valueOf(invalid.getMessage()), "See: fanout history-policy --help");
         }
-    }
-
-    private Duration retention(Session session) {
-        List<Inspector.Stream> streams = session.fanout().inspect().topology().streams();
-        return streams.stream()
-                .filter(stored -> stored.name().equals(stream))
-                .findFirst()
-                .orElseThrow(() -> new CommandFailure(
-                        Exit.FAILED,
-                        "there is no stream '" + stream + "'",
-                        "Streams: "
-                                + streams.stream().map(Inspector.Stream::name).toList()))
-                .retention();
     }
 
     private String effect(HistoryPolicy wanted) {

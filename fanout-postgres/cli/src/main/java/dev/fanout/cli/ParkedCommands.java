@@ -89,16 +89,14 @@ final class ParkedCommands {
     }
 
     private static Exit requested(Session session, String child, String action, long entities, String warning) {
-        session.output()
-                .result(
-                        Json.object("child", child, "action", action, "entities", entities, "warning", warning),
-                        entities == 0
-                                ? "No parked entity of " + child + " matches."
-                                : "Requested the " + action + " of " + Text.entities(entities) + ". "
-                                        + (warning.isEmpty() ? "" : warning + " ") + "The node that runs "
-                                        + child + " executes it. Check the result with: "
-                                        + session.command("parked list", child));
-        return Exit.OK;
+        return session.succeed(
+                Json.object("child", child, "action", action, "entities", entities, "warning", warning),
+                entities == 0
+                        ? "No parked entity of " + child + " matches."
+                        : "Requested the " + action + " of " + Text.entities(entities) + ". "
+                                + (warning.isEmpty() ? "" : warning + " ") + "The node that runs "
+                                + child + " executes it. Check the result with: "
+                                + session.command("parked list", child));
     }
 
     @Command(name = "list", description = "List the causes, and one child's parked entities, longest parked first.")
@@ -160,8 +158,7 @@ final class ParkedCommands {
             List<Map<String, Object>> entities = page.entities().stream()
                     .map(parked -> json(parked, outlooks.apply(parked)))
                     .toList();
-            session.output().result(Json.object("causes", causes, "entities", entities, "next", page.next()), lines);
-            return Exit.OK;
+            return session.succeed(Json.object("causes", causes, "entities", entities, "next", page.next()), lines);
         }
 
         private void validate() {
@@ -319,8 +316,7 @@ final class ParkedCommands {
             }
             Map<String, Object> json = json(parked, outlook);
             json.put("event", event.map(failed -> Json.event(failed, payloads)));
-            session.output().result(json, lines);
-            return Exit.OK;
+            return session.succeed(json, lines);
         }
     }
 
@@ -404,27 +400,25 @@ final class ParkedCommands {
                         "nothing was changed: " + event + " was not discarded",
                         DiscardRefusals.explain(result, child, number) + inRebuild);
             }
-            session.output()
-                    .result(
-                            Json.object(
-                                    "child",
-                                    child,
-                                    "action",
-                                    "discard",
-                                    "entities",
-                                    1,
-                                    "entity",
-                                    entity,
-                                    "version",
-                                    number,
-                                    "pending",
-                                    pending),
-                            pending
-                                    ? "Requested the discard of " + event + ". "
-                                            + DiscardRefusals.explain(result, child, number)
-                                    : "Discarded " + event + ". " + child + " continues with the entity's later events."
-                                            + inRebuild);
-            return Exit.OK;
+            return session.succeed(
+                    Json.object(
+                            "child",
+                            child,
+                            "action",
+                            "discard",
+                            "entities",
+                            1,
+                            "entity",
+                            entity,
+                            "version",
+                            number,
+                            "pending",
+                            pending),
+                    pending
+                            ? "Requested the discard of " + event + ". "
+                                    + DiscardRefusals.explain(result, child, number)
+                            : "Discarded " + event + ". " + child + " continues with the entity's later events."
+                                    + inRebuild);
         }
     }
 }

@@ -66,13 +66,11 @@ final class RateCommands {
         @Override
         public Exit run(Session session) {
             List<RateLimits.Limit> limits = session.fanout().rateLimits().list();
-            session.output()
-                    .result(
-                            Json.object(
-                                    "rateLimits",
-                                    limits.stream().map(RateCommands::json).toList()),
-                            table(limits));
-            return Exit.OK;
+            return session.succeed(
+                    Json.object(
+                            "rateLimits",
+                            limits.stream().map(RateCommands::json).toList()),
+                    table(limits));
         }
     }
 
@@ -120,14 +118,11 @@ final class RateCommands {
 
     private static Exit report(Session session, Target target, boolean changed) {
         Optional<RateLimits.Limit> limit = find(session.fanout().rateLimits(), target);
-        session.output()
-                .result(
-                        Json.object(
-                                "child", target.child(), "changed", changed, "limit", limit.map(RateCommands::json)),
-                        limit.map(found -> "The limit of " + target + " is " + found.rate()
-                                        + (found.overridden() ? ", until it is reset." : ", as declared."))
-                                .orElse("There is no limit for " + target + "."));
-        return Exit.OK;
+        return session.succeed(
+                Json.object("child", target.child(), "changed", changed, "limit", limit.map(RateCommands::json)),
+                limit.map(found -> "The limit of " + target + " is " + found.rate()
+                                + (found.overridden() ? ", until it is reset." : ", as declared."))
+                        .orElse("There is no limit for " + target + "."));
     }
 
     static List<String> table(List<RateLimits.Limit> limits) {

@@ -338,11 +338,9 @@ final class RebuildCommand implements Action {
             confirmation.require(session, "cancel the rebuild of " + child + " and leave its store incomplete");
         }
         boolean changed = rebuilds.cancel(child);
-        session.output()
-                .result(
-                        Json.object("child", child, "changed", changed),
-                        changed ? "Cancelled the rebuild of " + child + "." : child + " is not being rebuilt.");
-        return Exit.OK;
+        return session.succeed(
+                Json.object("child", child, "changed", changed),
+                changed ? "Cancelled the rebuild of " + child + "." : child + " is not being rebuilt.");
     }
 
     private Exit forceSwitch(Session session, Rebuilds<?> rebuilds) {
@@ -359,13 +357,11 @@ final class RebuildCommand implements Action {
                                 + " to its new generation even if that lacks entities or rows, and drop the current one"
                         : rowLoss(counts));
         boolean changed = rebuilds.forceSwitch(child);
-        session.output()
-                .result(
-                        Json.object("child", child, "changed", changed),
-                        changed
-                                ? child + " switches as soon as its new generation has caught up."
-                                : child + " has no blue/green rebuild that waits to switch.");
-        return Exit.OK;
+        return session.succeed(
+                Json.object("child", child, "changed", changed),
+                changed
+                        ? child + " switches as soon as its new generation has caught up."
+                        : child + " has no blue/green rebuild that waits to switch.");
     }
 
     private Exit report(Session session, Rebuild rebuild) {

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.cli;
 
-import dev.fanout.Inspector;
 import dev.fanout.Repartition;
 import dev.fanout.StreamSpec;
 import java.util.List;
@@ -28,16 +27,7 @@ final class RepartitionCommand implements Action {
     @Override
     public Exit run(Session session) {
         int wanted = StreamSpec.named(stream).partitions(partitions).partitions();
-        List<Inspector.Stream> streams = session.fanout().inspect().topology().streams();
-        int before = streams.stream()
-                .filter(stored -> stored.name().equals(stream))
-                .findFirst()
-                .orElseThrow(() -> new CommandFailure(
-                        Exit.FAILED,
-                        "there is no stream '" + stream + "'",
-                        "Streams: "
-                                + streams.stream().map(Inspector.Stream::name).toList()))
-                .partitions();
+        int before = session.stream(stream).partitions();
         if (before != wanted) {
             confirmation.require(
                     session,

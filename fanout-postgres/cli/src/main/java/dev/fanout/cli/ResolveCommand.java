@@ -43,9 +43,8 @@ final class ResolveCommand implements Action {
                 find(fanout).stream().map(Problem::subject).distinct().toList();
         String name = kind + " of " + (all ? String.join(", ", subjects) : subject);
         if (subjects.isEmpty() && all) {
-            session.output()
-                    .result(Json.object("kind", kind, "subjects", subjects), "There is no problem " + kind + ".");
-            return Exit.OK;
+            return session.succeed(
+                    Json.object("kind", kind, "subjects", subjects), "There is no problem " + kind + ".");
         }
         if (subjects.isEmpty()) {
             throw new CommandFailure(
@@ -65,11 +64,9 @@ final class ResolveCommand implements Action {
                     kind + " of " + remaining.get().subject() + " lasts as long as its cause",
                     remaining.get().remedy());
         }
-        session.output()
-                .result(
-                        Json.object("kind", kind, all ? "subjects" : "subject", all ? subjects : subjects.getFirst()),
-                        "Resolved " + (all ? name : "the problem") + ". It returns if a node reports it again.");
-        return Exit.OK;
+        return session.succeed(
+                Json.object("kind", kind, all ? "subjects" : "subject", all ? subjects : subjects.getFirst()),
+                "Resolved " + (all ? name : "the problem") + ". It returns if a node reports it again.");
     }
 
     private List<Problem> find(Fanout<?> fanout) {

@@ -34,7 +34,6 @@ final class RestoredCommand implements Action {
             lines.add("A handler without reset() cannot be rebuilt. After the other rebuilds, accept the rest with:");
             lines.add("  " + session.command("resolve needs_rebuild --all"));
         }
-        session.output().result(Json.object("needsRebuild", marked), lines);
-        return Exit.OK;
+        return session.succeed(Json.object("needsRebuild", marked), lines);
     }
 }

@@ -67,11 +67,9 @@ final class RetryCommand implements Action {
                         .isPresent()
                 ? child + " is paused, so the retry waits until you run '" + session.command("resume", child) + "'. "
                 : "The node that runs " + child + " executes it. ";
-        session.output()
-                .result(
-                        Json.object("child", child, "action", "retry", "entity", entity, "warning", warning),
-                        "Requested the retry of " + entity + ". " + (warning.isEmpty() ? "" : warning + " ") + next
-                                + "Check the result with: " + trace);
-        return Exit.OK;
+        return session.succeed(
+                Json.object("child", child, "action", "retry", "entity", entity, "warning", warning),
+                "Requested the retry of " + entity + ". " + (warning.isEmpty() ? "" : warning + " ") + next
+                        + "Check the result with: " + trace);
     }
 }

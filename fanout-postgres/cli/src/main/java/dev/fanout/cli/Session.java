@@ -56,6 +56,16 @@ final class Session implements AutoCloseable {
         return output;
     }
 
+    /** Prints a command's result, and returns the exit code of a success. */
+    Exit succeed(Map<String, Object> json, String... lines) {
+        return succeed(json, List.of(lines));
+    }
+
+    Exit succeed(Map<String, Object> json, List<String> lines) {
+        output.result(json, lines);
+        return Exit.OK;
+    }
+
     String schema() {
         return options.schema;
     }
@@ -209,6 +219,19 @@ final class Session implements AutoCloseable {
         return fanout().inspect().topology().children().stream()
                 .filter(one -> one.stored().name().equals(name))
                 .findFirst();
+    }
+
+    /** Returns a stored stream, or fails with the names of all. */
+    Inspector.Stream stream(String name) {
+        List<Inspector.Stream> streams = fanout().inspect().topology().streams();
+        return streams.stream()
+                .filter(stored -> stored.name().equals(name))
+                .findFirst()
+                .orElseThrow(() -> new CommandFailure(
+                        Exit.FAILED,
+                        "there is no stream '" + name + "'",
+                        "Streams: "
+                                + streams.stream().map(Inspector.Stream::name).toList()));
     }
 
     boolean isQueue(String name) {

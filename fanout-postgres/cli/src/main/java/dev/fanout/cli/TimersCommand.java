@@ -70,15 +70,8 @@ final class TimersCommand implements Action {
         if (more) {
             lines.add("There are more timers. Raise --limit, or select fewer.");
         }
-        session.output()
-                .result(
-                        Json.object(
-                                "timers",
-                                shown.stream().map(TimersCommand::json).toList(),
-                                "more",
-                                more),
-                        lines);
-        return Exit.OK;
+        return session.succeed(
+                Json.object("timers", shown.stream().map(TimersCommand::json).toList(), "more", more), lines);
     }
 
     private Selection selection() {

@@ -152,21 +152,19 @@ final class TraceCommand implements Action {
         lines.add("");
         lines.addAll(history.linesOr("Its events were pruned."));
         lines.addAll(outcomeLines(traces, latest));
-        session.output()
-                .result(
-                        Json.object(
-                                "entity",
-                                entity,
-                                "version",
-                                latest,
-                                "deliveries",
-                                deliveries,
-                                "events",
-                                events.stream()
-                                        .map(event -> Json.event(event, payloads))
-                                        .toList()),
-                        lines);
-        return Exit.OK;
+        return session.succeed(
+                Json.object(
+                        "entity",
+                        entity,
+                        "version",
+                        latest,
+                        "deliveries",
+                        deliveries,
+                        "events",
+                        events.stream()
+                                .map(event -> Json.event(event, payloads))
+                                .toList()),
+                lines);
     }
 
     private static String state(DeliveryTrace trace) {

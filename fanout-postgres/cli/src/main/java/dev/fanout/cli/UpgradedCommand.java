@@ -35,7 +35,6 @@ final class UpgradedCommand implements Action {
             lines.add("Still marked, because of a rebuild or a detected, reported or accepted loss: "
                     + String.join(", ", marked) + ".");
         }
-        session.output().result(Json.object("confirmed", confirmed, "needsRebuild", marked), lines);
-        return Exit.OK;
+        return session.succeed(Json.object("confirmed", confirmed, "needsRebuild", marked), lines);
     }
 }
