@@ -93,7 +93,7 @@ final class Actions {
                 "This discards version " + version + " of the entity " + entity + ". The child " + child
                         + " will not receive it unless you rebuild it, and continues with the entity's later events.",
                 "Discard");
-        confirmation.model().with("url", exchange.url("/actions/" + name, target(child, entity, version)));
+        confirmation.with("url", exchange.url("/actions/" + name, target(child, entity, version)));
         return onChild(Action.fields(entity) + " version=" + version, confirmation, Result.EVENT_DISCARDED, () -> {
             Children.DiscardResult result = children.discardEvent(child, entity, version, OWNER_TIMEOUT);
             if (result != Children.DiscardResult.DISCARDED) {
@@ -141,7 +141,7 @@ final class Actions {
                 "A node that runs this handler delivers the whole history to it again.",
                 "Rebuild");
         confirmation
-                .model()
+                .with("rebuild", true)
                 .with("tables", String.join(", ", tables))
                 .with(
                         "generations",
@@ -210,7 +210,7 @@ final class Actions {
                 "Accept fewer rows for " + child + "?",
                 "The rows of the copies replace all live rows, and any that the copies lack are lost. This cannot be undone.",
                 "Accept fewer rows");
-        confirmation.model().with("example", rowCounts(child));
+        confirmation.with("example", rowCounts(child));
         return onChild(
                 "",
                 confirmation,
@@ -229,7 +229,7 @@ final class Actions {
                                 : "The rows of the copies replace all live rows, and any that the copies lack are lost.")
                         + " This cannot be undone.",
                 "Force the switch");
-        confirmation.model().with("example", counts);
+        confirmation.with("example", counts);
         return onChild(
                 "",
                 confirmation,
@@ -244,14 +244,8 @@ final class Actions {
     }
 
     private Page confirmation(String question, String warning, String label) {
-        Model model = new Model()
-                .with("warning", warning)
-                .with("label", label)
-                .with("example", "")
-                .with("rebuild", name.equals("rebuild"))
-                .with("url", exchange.url("/actions/" + name, "child", child()))
-                .with("back", exchange.childUrl(child()));
-        return new Page("confirm", question, 0, model);
+        String url = exchange.url("/actions/" + name, "child", child());
+        return Page.confirmation(question, warning, label, url, exchange.childUrl(child()));
     }
 
     private static long count(boolean changed) {

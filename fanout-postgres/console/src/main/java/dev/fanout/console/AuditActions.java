@@ -29,20 +29,22 @@ final class AuditActions {
     /** The confirmation page passes on the numbers that it showed. Their sum is the cap of the repair. */
     Action repair() {
         if (!audit.repairable()) {
-            throw refusal("The audit only reads this store. Correct the entries yourself.");
+            throw Refusal.conflict("The audit only reads this store. Correct the entries yourself.");
         }
         if (audit.findings() == 0) {
             return action(" max=0", null, Result.REPAIR_REQUESTED, () -> 0L);
         }
         if (audit.findings() > Audit.MAX_REPAIRS) {
-            throw refusal("A repair covers at most " + entries(Audit.MAX_REPAIRS) + ". Rebuild the store instead.");
+            throw Refusal.conflict(
+                    "A repair covers at most " + entries(Audit.MAX_REPAIRS) + ". Rebuild the store instead.");
         }
         long missing = exchange.number("missing", 0);
         long different = exchange.number("different", 0);
         long excess = exchange.number("excess", 0);
         if (exchange.confirmed()
                 && (audit.missing() > missing || audit.different() > different || audit.excess() > excess)) {
-            throw refusal("The audit has more findings than you confirmed. Nothing was changed. Review them again.");
+            throw Refusal.conflict(
+                    "The audit has more findings than you confirmed. Nothing was changed. Review them again.");
         }
         long cap = Math.min(missing + different + excess, Audit.MAX_REPAIRS);
         return action(" max=" + cap, confirmation(), Result.REPAIR_REQUESTED, () -> {
@@ -67,14 +69,8 @@ final class AuditActions {
                 + "), and deletes the excess ones (now " + Formats.number(audit.excess())
                 + "). It repairs nothing more once it finds more than " + entries(audit.findings())
                 + ". If the expected values are wrong, correct them instead.";
-        Model model = new Model()
-                .with("warning", warning)
-                .with("label", "Repair")
-                .with("example", "")
-                .with("rebuild", false)
-                .with("url", url)
-                .with("back", exchange.auditUrl(audit.name()));
-        return new Page("confirm", "Repair " + entries(audit.findings()) + " of " + audit.name() + "?", 0, model);
+        String question = "Repair " + entries(audit.findings()) + " of " + audit.name() + "?";
+        return Page.confirmation(question, warning, "Repair", url, exchange.auditUrl(audit.name()));
     }
 
     private Action action(String target, @Nullable Page confirmation, Result result, Supplier<Long> change) {
@@ -85,10 +81,6 @@ final class AuditActions {
                 exchange.auditUrl(audit.name()),
                 result,
                 change);
-    }
-
-    private static Refusal refusal(String explanation) {
-        return new Refusal(409, "The request was refused", explanation);
     }
 
     private static String entries(long number) {

@@ -89,9 +89,7 @@ final class DocumentActions {
                         .filter(stored -> stored.number() == number)
                         .findFirst();
         if (refresh.isPresent() && !refresh.get().isCancellable()) {
-            throw new Refusal(
-                    409,
-                    "The request was refused",
+            throw Refusal.conflict(
                     "This refresh must finish for the documents to be right. To suspend all refreshes, pause "
                             + status.name() + ".refresher.");
         }
@@ -120,13 +118,7 @@ final class DocumentActions {
     }
 
     private Page confirmation(String question, String warning, String label, String parameter, String value) {
-        Model model = new Model()
-                .with("warning", warning)
-                .with("label", label)
-                .with("example", "")
-                .with("rebuild", false)
-                .with("url", exchange.url("/actions/" + name, "definition", status.name(), parameter, value))
-                .with("back", exchange.documentsUrl(status.name()));
-        return new Page("confirm", question, 0, model);
+        String url = exchange.url("/actions/" + name, "definition", status.name(), parameter, value);
+        return Page.confirmation(question, warning, label, url, exchange.documentsUrl(status.name()));
     }
 }

@@ -105,9 +105,7 @@ final class ParkedActions {
     }
 
     private Refusal changed() {
-        return new Refusal(
-                409,
-                "The request was refused",
+        return Refusal.conflict(
                 "The parked events have changed since they were counted. Nothing was discarded. Review them again,"
                         + " and pause " + child + " first if they keep changing.");
     }
@@ -132,14 +130,9 @@ final class ParkedActions {
         Stream<String> selection = Stream.of("child", "scope", "cause", "tenant", "type", "id")
                 .flatMap(parameter -> Stream.of(parameter, exchange.optional(parameter)));
         String[] query = Stream.concat(selection, Stream.of(bound, value)).toArray(String[]::new);
-        Model model = new Model()
-                .with("warning", warning)
-                .with("label", label)
-                .with("example", String.join("\n", messages))
-                .with("rebuild", false)
-                .with("url", exchange.url("/actions/" + name, query))
-                .with("back", exchange.childUrl(child));
-        return new Page("confirm", question, 0, model);
+        String url = exchange.url("/actions/" + name, query);
+        return Page.confirmation(question, warning, label, url, exchange.childUrl(child))
+                .with("example", String.join("\n", messages));
     }
 
     private Action action(@Nullable Page confirmation, Result result, Supplier<Long> change) {

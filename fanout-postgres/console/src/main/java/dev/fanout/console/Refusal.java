@@ -25,6 +25,10 @@ final class Refusal extends RuntimeException {
         return new Refusal(404, "Not found", explanation);
     }
 
+    static Refusal conflict(@Nullable String explanation) {
+        return new Refusal(409, "The request was refused", explanation);
+    }
+
     int status() {
         return status;
     }

@@ -70,7 +70,7 @@ final class Router {
         } catch (IllegalArgumentException e) {
             return error(exchange, Refusal.invalid(e.getMessage()));
         } catch (StartRefusedException e) {
-            return error(exchange, new Refusal(409, "The request was refused", e.getMessage()));
+            return error(exchange, Refusal.conflict(e.getMessage()));
         } catch (ClosedException e) {
             return error(exchange, new Refusal(503, "The application is shutting down", "Reload this page later."));
         } catch (RuntimeException e) {
