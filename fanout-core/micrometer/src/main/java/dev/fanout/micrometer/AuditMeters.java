@@ -5,10 +5,8 @@ import dev.fanout.Audits.Pass;
 import dev.fanout.Audits.State;
 import dev.fanout.Audits.Summary;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.BooleanSupplier;
 import java.util.function.DoubleSupplier;
 import java.util.function.Supplier;
 import java.util.function.ToDoubleFunction;
@@ -16,22 +14,17 @@ import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
 
 /** The gauges of all audits. One query per refresh supplies all of them. */
-final class AuditMeters {
+final class AuditMeters extends KeyedMeters<String, Summary> {
 
     private static final Map<String, ToDoubleFunction<Summary>> KINDS =
             Map.of("missing", Summary::missing, "different", Summary::different, "excess", Summary::excess);
 
     private final Supplier<List<Summary>> source;
     private final MeterGroup parent;
-    private final BooleanSupplier fresh;
-    private final Map<String, List<MeterGroup>> groups = new HashMap<>();
-    private volatile Map<String, Summary> audits = Map.of();
-    private boolean removed;
 
-    AuditMeters(Supplier<List<Summary>> source, MeterGroup parent, BooleanSupplier fresh) {
+    AuditMeters(Supplier<List<Summary>> source, MeterGroup parent) {
         this.source = source;
         this.parent = parent;
-        this.fresh = fresh;
     }
 
     /** A failure must fail the whole refresh. Otherwise the alerts on findings would end, and no other would start. */
@@ -39,26 +32,8 @@ final class AuditMeters {
         update(source.get().stream().collect(Collectors.toMap(Summary::name, audit -> audit)));
     }
 
-    synchronized void remove() {
-        update(Map.of());
-        removed = true;
-    }
-
-    private synchronized void update(Map<String, Summary> current) {
-        if (removed) {
-            return;
-        }
-        audits = current;
-        current.keySet().forEach(name -> groups.computeIfAbsent(name, this::register));
-        groups.forEach((name, meters) -> {
-            if (!current.containsKey(name)) {
-                meters.forEach(MeterGroup::remove);
-            }
-        });
-        groups.keySet().retainAll(current.keySet());
-    }
-
-    private List<MeterGroup> register(String name) {
+    @Override
+    List<MeterGroup> register(String name) {
         MeterGroup group = parent.with("audit", name);
         group.timeGauge(
                 "fanout.audit.pass.age",
@@ -93,12 +68,5 @@ final class AuditMeters {
                 audit -> audit.lastPass()
                         .map(pass -> (double) value.applyAsLong(pass))
                         .orElse(Double.NaN));
-    }
-
-    private DoubleSupplier read(String name, ToDoubleFunction<Summary> value) {
-        return () -> {
-            Summary audit = audits.get(name);
-            return audit != null && fresh.getAsBoolean() ? value.applyAsDouble(audit) : Double.NaN;
-        };
     }
 }

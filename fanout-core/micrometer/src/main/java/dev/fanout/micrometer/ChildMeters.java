@@ -13,7 +13,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
@@ -42,7 +41,7 @@ final class ChildMeters {
             .toList();
 
     private final MeterGroup group;
-    private final BooleanSupplier fresh;
+
     private final Map<DeliveryOutcome, Counter> deliveries;
     private final Counter fallbacks;
     private final Timer latency;
@@ -52,9 +51,8 @@ final class ChildMeters {
 
     private volatile Map<Integer, Status.Child> partitions = Map.of();
 
-    ChildMeters(MeterGroup group, BooleanSupplier fresh) {
+    ChildMeters(MeterGroup group) {
         this.group = group;
-        this.fresh = fresh;
         deliveries = group.counters(
                 "fanout.deliveries", "Deliveries in this process, by outcome", "outcome", DeliveryOutcome.class);
         fallbacks = group.counter("fanout.fallbacks", "Events that ended in the child's fallback in this process");
@@ -135,11 +133,11 @@ final class ChildMeters {
 
     private double read(int number, ToLongFunction<Status.Child> value) {
         Status.Child partition = partitions.get(number);
-        return partition != null && fresh.getAsBoolean() ? (double) value.applyAsLong(partition) : Double.NaN;
+        return partition != null ? (double) value.applyAsLong(partition) : Double.NaN;
     }
 
     private double sum(ToLongFunction<Status.Child> value) {
-        return !partitions.isEmpty() && fresh.getAsBoolean()
+        return !partitions.isEmpty()
                 ? (double) partitions.values().stream().mapToLong(value).sum()
                 : Double.NaN;
     }
@@ -149,8 +147,6 @@ final class ChildMeters {
     }
 
     private double totalDepth() {
-        return fresh.getAsBoolean()
-                ? depths.values().stream().mapToDouble(Integer::doubleValue).sum()
-                : Double.NaN;
+        return depths.values().stream().mapToDouble(Integer::doubleValue).sum();
     }
 }

@@ -62,23 +62,23 @@ final class EngineMeters {
             Supplier<List<Audits.Summary>> summaries,
             Supplier<List<Limit>> rateLimits) {
         this.rateLimits = rateLimits;
-        this.rates = new RateLimitMeters(group, poller::isFresh);
-        this.audits = new AuditMeters(summaries, group, poller::isFresh);
-        this.tables = new TableMeters(() -> EngineAccess.of(inspector.get()).tableSizes(), group, poller::isFresh);
-        this.queues = new QueueMeters(group, poller::isFresh);
+        this.rates = new RateLimitMeters(group);
+        this.audits = new AuditMeters(summaries, group);
+        this.tables = new TableMeters(() -> EngineAccess.of(inspector.get()).tableSizes(), group);
+        this.queues = new QueueMeters(group);
         this.inspector = inspector;
         this.poller = poller;
         this.group = group;
         leaseChanges =
                 group.counters("fanout.lease.changes", "Lease changes in this process", "change", LeaseChange.class);
-        group.gauge(
+        group.liveGauge(
                 "fanout.status.up",
                 "1 if the gauges reflect a recent read of the database",
                 () -> poller.isFresh() ? 1 : 0);
         group.gauge(
                 "fanout.listen.down",
                 "1 if this process has lost its LISTEN connection and polls instead",
-                this::listenDown);
+                () -> listenDown ? 1 : 0);
         group.gauge(
                 "fanout.problem.errors", "Reported problems that are errors", () -> problems(Status.Severity.ERROR));
         group.gauge(
@@ -118,8 +118,8 @@ final class EngineMeters {
             children.values().forEach(ChildMeters::remove);
             tables.remove();
             audits.remove();
-            queues.update(List.of());
-            rates.update(List.of());
+            queues.remove();
+            rates.remove();
             group.remove();
         }
     }
@@ -165,8 +165,8 @@ final class EngineMeters {
                     .filter(problem -> problem.kind().equals("order_broken"))
                     .map(problem -> problem.subject().replaceFirst("@.*", ""))
                     .collect(Collectors.toSet());
-            queues.update(statistics);
-            rates.update(limits);
+            queues.refresh(statistics);
+            rates.refresh(limits);
             throttled = limits.stream()
                     .filter(Limit::throttled)
                     .map(limit -> limit.target().child())
@@ -195,7 +195,7 @@ final class EngineMeters {
     }
 
     private LaneMeters registerLane(int number) {
-        return new LaneMeters(group.with("lane", number), poller::isFresh);
+        return new LaneMeters(group.with("lane", number));
     }
 
     private ChildMeters registerChild(String name) {
@@ -226,7 +226,7 @@ final class EngineMeters {
                 "fanout.throttled",
                 "1 if the child, its rebuild or one of its instances waits for a rate limit",
                 () -> throttled(name));
-        return new ChildMeters(child, poller::isFresh);
+        return new ChildMeters(child);
     }
 
     private double diagnosed(String kind) {
@@ -239,20 +239,16 @@ final class EngineMeters {
     }
 
     private double diagnosed(Predicate<Status.Problem> wanted) {
-        return poller.isFresh() ? (double) diagnosed.stream().filter(wanted).count() : Double.NaN;
+        return (double) diagnosed.stream().filter(wanted).count();
     }
 
     private double problems(Status.Severity severity) {
-        if (!poller.isFresh()) {
-            return Double.NaN;
-        }
+
         return (double) Collections.frequency(reported, severity);
     }
 
     private double worstSeverity() {
-        if (!poller.isFresh()) {
-            return Double.NaN;
-        }
+
         return diagnosed.stream()
                 .mapToInt(problem -> switch (problem.severity()) {
                     case ADVICE -> 0;
@@ -265,24 +261,13 @@ final class EngineMeters {
 
     /** Only the child's own name has the warning, so that a rebuild's {@code search@2} raises no second alert. */
     private double orderBroken(String child) {
-        if (!poller.isFresh()) {
-            return Double.NaN;
-        }
+
         return orderBroken.contains(child) ? 1 : 0;
     }
 
     /** A new generation such as {@code search@2} has the limits of its child. */
     private double throttled(String child) {
-        if (!poller.isFresh()) {
-            return Double.NaN;
-        }
-        return throttled.contains(child.replaceFirst("@.*", "")) ? 1 : 0;
-    }
 
-    private double listenDown() {
-        if (!poller.isFresh()) {
-            return Double.NaN;
-        }
-        return listenDown ? 1 : 0;
+        return throttled.contains(child.replaceFirst("@.*", "")) ? 1 : 0;
     }
 }

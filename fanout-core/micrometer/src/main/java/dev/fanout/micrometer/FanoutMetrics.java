@@ -78,9 +78,10 @@ public final class FanoutMetrics implements AutoCloseable {
             throw new IllegalStateException("these metrics are already bound: use one FanoutMetrics per engine,"
                     + " and a CompositeMeterRegistry for several registries");
         }
+        var poller = new StatusPoller(() -> EngineAccess.lag(fanout), refreshInterval);
         meters = new EngineMeters(
-                new StatusPoller(() -> EngineAccess.lag(fanout), refreshInterval),
-                new MeterGroup(registry, tags),
+                poller,
+                new MeterGroup(registry, tags, poller::isFresh),
                 fanout::inspect,
                 () -> fanout.audits().list(),
                 () -> fanout.rateLimits().list());

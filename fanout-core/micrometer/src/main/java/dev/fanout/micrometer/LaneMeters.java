@@ -6,7 +6,6 @@ import dev.fanout.Status;
 import io.micrometer.core.instrument.Counter;
 import java.util.Map;
 import java.util.Objects;
-import java.util.function.BooleanSupplier;
 import java.util.function.ToDoubleFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -14,14 +13,13 @@ import org.jspecify.annotations.Nullable;
 final class LaneMeters {
 
     private final MeterGroup group;
-    private final BooleanSupplier fresh;
+
     private final Map<WakeSource, Counter> published;
 
     private volatile Status.@Nullable Lag lag;
 
-    LaneMeters(MeterGroup group, BooleanSupplier fresh) {
+    LaneMeters(MeterGroup group) {
         this.group = group;
-        this.fresh = fresh;
         published = group.counters(
                 "fanout.published.events",
                 "Events that the relay published, by what woke it",
@@ -53,6 +51,6 @@ final class LaneMeters {
 
     private double read(ToDoubleFunction<Status.Lag> value) {
         Status.Lag current = lag;
-        return current != null && fresh.getAsBoolean() ? value.applyAsDouble(current) : Double.NaN;
+        return current != null ? value.applyAsDouble(current) : Double.NaN;
     }
 }

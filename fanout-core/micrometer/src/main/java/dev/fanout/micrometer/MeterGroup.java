@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.DoubleSupplier;
 
 /** Meters that share tags and leave the registry together. */
@@ -22,21 +23,29 @@ final class MeterGroup {
 
     private final MeterRegistry registry;
     private final Tags tags;
+    private final BooleanSupplier fresh;
     private final List<Meter> meters = new ArrayList<>();
 
     private boolean removed;
 
-    MeterGroup(MeterRegistry registry, Tags tags) {
+    MeterGroup(MeterRegistry registry, Tags tags, BooleanSupplier fresh) {
         this.registry = registry;
         this.tags = tags;
+        this.fresh = fresh;
     }
 
     /** Returns an independent, empty group with one more tag. */
     MeterGroup with(String key, Object value) {
-        return new MeterGroup(registry, tags.and(key, value.toString()));
+        return new MeterGroup(registry, tags.and(key, value.toString()), fresh);
     }
 
+    /** Registers a gauge that is NaN while the status is stale. */
     void gauge(String name, String description, DoubleSupplier value) {
+        liveGauge(name, description, () -> ifFresh(value));
+    }
+
+    /** Registers a gauge that has a value even while the status is stale. */
+    void liveGauge(String name, String description, DoubleSupplier value) {
         add(Gauge.builder(name, value::getAsDouble)
                 .description(description)
                 .tags(tags)
@@ -44,10 +53,14 @@ final class MeterGroup {
     }
 
     void timeGauge(String name, String description, DoubleSupplier millis) {
-        add(TimeGauge.builder(name, millis::getAsDouble, TimeUnit.MILLISECONDS)
+        add(TimeGauge.builder(name, () -> ifFresh(millis), TimeUnit.MILLISECONDS)
                 .description(description)
                 .tags(tags)
                 .register(registry));
+    }
+
+    private double ifFresh(DoubleSupplier value) {
+        return fresh.getAsBoolean() ? value.getAsDouble() : Double.NaN;
     }
 
     Counter counter(String name, String description) {

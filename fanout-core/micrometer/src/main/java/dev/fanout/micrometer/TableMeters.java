@@ -6,7 +6,6 @@ import dev.fanout.internal.store.TableSize;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.function.ToDoubleFunction;
 import java.util.stream.Collectors;
@@ -21,16 +20,15 @@ final class TableMeters {
 
     private final Supplier<List<TableSize>> source;
     private final MeterGroup parent;
-    private final BooleanSupplier fresh;
+
     private final Map<String, MeterGroup> groups = new HashMap<>();
     private volatile Map<String, TableSize> sizes = Map.of();
     private long refreshes;
     private boolean removed;
 
-    TableMeters(Supplier<List<TableSize>> source, MeterGroup parent, BooleanSupplier fresh) {
+    TableMeters(Supplier<List<TableSize>> source, MeterGroup parent) {
         this.source = source;
         this.parent = parent;
-        this.fresh = fresh;
     }
 
     /** Called by the poller's thread only. A failure makes the gauges NaN, and does not affect the other meters. */
@@ -75,6 +73,6 @@ final class TableMeters {
 
     private double read(String table, ToDoubleFunction<TableSize> value) {
         TableSize size = sizes.get(table);
-        return size != null && fresh.getAsBoolean() ? value.applyAsDouble(size) : Double.NaN;
+        return size != null ? value.applyAsDouble(size) : Double.NaN;
     }
 }

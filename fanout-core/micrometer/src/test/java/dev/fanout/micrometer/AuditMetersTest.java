@@ -27,8 +27,7 @@ class AuditMetersTest {
                 queries++;
                 return stored;
             },
-            new MeterGroup(registry, Tags.empty()),
-            () -> fresh);
+            new MeterGroup(registry, Tags.empty(), () -> fresh));
 
     @Test
     void the_gauges_follow_the_stored_audits_with_one_query_per_refresh() {
