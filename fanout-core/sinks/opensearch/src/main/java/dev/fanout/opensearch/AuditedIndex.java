@@ -4,6 +4,7 @@ package dev.fanout.opensearch;
 import static dev.fanout.opensearch.DocumentEncoder.METADATA;
 import static dev.fanout.opensearch.RestApi.JSON;
 import static dev.fanout.opensearch.RestApi.object;
+import static dev.fanout.opensearch.RestApi.objectOf;
 
 import dev.fanout.Audit;
 import dev.fanout.AuditedStore;
@@ -137,8 +138,7 @@ final class AuditedIndex implements AuditedStore {
     }
 
     private long countUnowned() throws InterruptedException {
-        JsonObject query = JSON.createObjectBuilder().add("query", WITHOUT_SINK).build();
-        return api.send("POST", "/" + index + "/_count", query)
+        return api.send("POST", "/" + index + "/_count", objectOf("query", WITHOUT_SINK))
                 .require("count the documents of " + index)
                 .getJsonNumber("count")
                 .longValue();
@@ -298,10 +298,7 @@ final class AuditedIndex implements AuditedStore {
                         Map.of("size", 2 * ids.size(), "_source", false, "query", Map.of("ids", Map.of("values", ids))))
                 .add("docvalue_fields", JSON.createArrayBuilder(ENTITY_PATHS).add(DELETED_PATH))
                 .build();
-        JsonObject result = api.send(
-                        "POST", "/" + index + "/_search", Map.of("allow_partial_search_results", "false"), search)
-                .require("search " + index);
-        for (JsonObject hit : result.getJsonObject("hits").getJsonArray("hits").getValuesAs(JsonObject.class)) {
+        for (JsonObject hit : api.hits(index, search)) {
             if (!hit.containsKey("_routing")) {
                 indexed.put(hit.getString("_id"), indexedMetadata(hit));
             }

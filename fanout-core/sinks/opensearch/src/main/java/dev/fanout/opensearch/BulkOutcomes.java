@@ -14,7 +14,7 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** Translates the results of a bulk request into outcomes. No message quotes a document. */
-final class BulkOutcomes {
+record BulkOutcomes(String index, IndexDefinition definition) {
 
     private static final Set<String> DOCUMENT_ERRORS = Set.of(
             "mapper_parsing_exception",
@@ -53,14 +53,6 @@ final class BulkOutcomes {
 
     /** Captures only the types of dynamic mapping, so that no part of a document can match. */
     private static final Pattern DYNAMIC_TYPE = Pattern.compile("] of type \\[(long|float|boolean|date|text)]");
-
-    private final String index;
-    private final IndexDefinition definition;
-
-    BulkOutcomes(String index, IndexDefinition definition) {
-        this.index = index;
-        this.definition = definition;
-    }
 
     /** Returns whether a write succeeded or conflicted in another index, as it does after a rollover. */
     boolean isMisdirected(Reply item) {

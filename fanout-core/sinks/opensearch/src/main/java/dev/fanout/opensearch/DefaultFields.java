@@ -3,6 +3,7 @@ package dev.fanout.opensearch;
 
 import static dev.fanout.opensearch.RestApi.JSON;
 import static dev.fanout.opensearch.RestApi.object;
+import static dev.fanout.opensearch.RestApi.objectOf;
 
 import dev.fanout.OutageException;
 import dev.fanout.Status.Problem;
@@ -68,7 +69,7 @@ final class DefaultFields {
     /** Follows the mapping. Leaves a list of the user alone, and the setting of an index that this release has not created. */
     static void update(RestApi api, String index) throws InterruptedException {
         try {
-            JsonObject description = Indexes.description(api.send("GET", "/" + index, null), index);
+            JsonObject description = api.describe(index);
             JsonValue current =
                     object(description, "settings", "index", "query").get("default_field");
             Set<String> fields = new TreeSet<>(Set.of(MARKER));
@@ -77,10 +78,7 @@ final class DefaultFields {
             if (current == null
                     ? !IndexMeta.of(description).text(IndexMeta.SETTINGS).isEmpty()
                     : current.toString().contains(MARKER) && !current.equals(wanted)) {
-                api.send(
-                        "PUT",
-                        "/" + index + "/_settings",
-                        JSON.createObjectBuilder().add(SETTING, wanted).build());
+                api.send("PUT", "/" + index + "/_settings", objectOf(SETTING, wanted));
             }
         } catch (OutageException outage) {
             // The next check repeats this.

@@ -2,10 +2,10 @@
 package dev.fanout.opensearch;
 
 import static dev.fanout.opensearch.RestApi.JSON;
+import static dev.fanout.opensearch.RestApi.objectOf;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.fanout.EntityRef;
-import dev.fanout.OutageException;
 import dev.fanout.opensearch.RestApi.Reply;
 import jakarta.json.JsonArrayBuilder;
 import jakarta.json.JsonObject;
@@ -86,20 +86,11 @@ final class Deletions {
         }
         JsonArrayBuilder ids = JSON.createArrayBuilder();
         entities.forEach(entity -> ids.add(DocumentEncoder.id(entity)));
-        List<JsonObject> entries = api.send(
-                        "POST",
-                        "/" + index + "/_mget",
-                        JSON.createObjectBuilder().add("ids", ids).build())
-                .require("read from " + index)
-                .getJsonArray("docs")
-                .getValuesAs(JsonObject.class);
+        List<JsonObject> entries = api.multiGet(index, Map.of(), objectOf("ids", ids.build()), false);
         Map<EntityRef, Long> versions = new HashMap<>();
         for (int i = 0; i < entities.size(); i++) {
             JsonObject entry = entries.get(i);
-            if (entry.containsKey("error")) {
-                throw new OutageException(
-                        "OpenSearch could not read from " + index + ": " + new Reply(200, entry).errorType(), null);
-            }
+
             if (entry.getBoolean("found", false)) {
                 versions.put(entities.get(i), new StoredDocument(entry).version());
             }

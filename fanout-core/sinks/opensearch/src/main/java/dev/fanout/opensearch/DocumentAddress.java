@@ -43,6 +43,11 @@ record DocumentAddress(String id, @Nullable String routing) {
         return routing == null ? json : json.add("routing", routing);
     }
 
+    /** Returns the target of a bulk action that succeeds if the document is still the one that was read. */
+    JsonObjectBuilder ifUnchanged(StoredDocument stored) {
+        return toJson().add("if_seq_no", stored.sequenceNumber()).add("if_primary_term", stored.primaryTerm());
+    }
+
     /** A GET also finds a document with the same id and another routing, if both routings select one shard. */
     boolean holds(StoredDocument stored) {
         return equals(of(stored.response()));

@@ -2,12 +2,13 @@
 package dev.fanout.opensearch;
 
 import static dev.fanout.opensearch.RestApi.JSON;
+import static dev.fanout.opensearch.RestApi.objectOf;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.fanout.EntityRef;
 import dev.fanout.FanoutException;
+import jakarta.json.JsonArray;
 import jakarta.json.JsonObject;
-import jakarta.json.JsonObjectBuilder;
 import java.util.Objects;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -46,10 +47,6 @@ record DocumentKeys(
 
     DocumentAddress locate(EntityRef entity) {
         return new DocumentAddress(id(entity), routing(entity));
-    }
-
-    JsonObjectBuilder address(EntityRef entity) {
-        return locate(entity).toJson();
     }
 
     /** Returns the entity whose default id a document has, or else the one that its metadata names, if that is valid. */
@@ -97,16 +94,9 @@ record DocumentKeys(
         if (sink == null) {
             return query;
         }
-        JsonObjectBuilder term = JSON.createObjectBuilder()
-                .add("term", JSON.createObjectBuilder().add(DocumentEncoder.METADATA + "." + SINK, sink));
-        return JSON.createObjectBuilder()
-                .add(
-                        "bool",
-                        JSON.createObjectBuilder()
-                                .add(
-                                        "filter",
-                                        JSON.createArrayBuilder().add(query).add(term)))
-                .build();
+        JsonObject term = objectOf("term", objectOf(DocumentEncoder.METADATA + "." + SINK, JSON.createValue(sink)));
+        JsonArray filters = JSON.createArrayBuilder().add(query).add(term).build();
+        return objectOf("bool", objectOf("filter", filters));
     }
 
     private static String checked(String what, @Nullable String value, EntityRef entity) {

@@ -2,6 +2,7 @@
 package dev.fanout.opensearch;
 
 import static dev.fanout.opensearch.RestApi.JSON;
+import static dev.fanout.opensearch.RestApi.objectOf;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.fanout.EntityRef;
@@ -12,7 +13,6 @@ import jakarta.json.JsonObjectBuilder;
 import jakarta.json.JsonString;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * than they imply. It is listed as an entity of the type {@value #STRAY}, which verification reports as excess. In an
  * existing index, only the documents with the sink's name are listed or removed.
  */
-final class DocumentListing {
+record DocumentListing(RestApi api, Indexes indexes, DocumentKeys keys) {
 
     private static final String STRAY = "_document";
 
@@ -36,16 +36,6 @@ final class DocumentListing {
     private static final JsonObject SEARCH = IndexDefinition.parse("search", """
             {"_source": false, "track_total_hits": false, "seq_no_primary_term": true,
              "sort": ["fanout.tenant", "fanout.type", "fanout.id"]}""");
-
-    private final RestApi api;
-    private final Indexes indexes;
-    private final DocumentKeys keys;
-
-    DocumentListing(RestApi api, Indexes indexes, DocumentKeys keys) {
-        this.keys = keys;
-        this.api = api;
-        this.indexes = indexes;
-    }
 
     /** The last page holds documents without an entity. They have no sort key, so a listing has one such page. */
     List<EntityRef> list(int generation, @Nullable EntityRef after, int limit) throws InterruptedException {
@@ -90,12 +80,7 @@ final class DocumentListing {
                 .get(generation, List.of(entity), false)
                 .get(entity);
         if (stored != null && stored.metadata() != null && !keys.belongsToAnother(entity, stored)) {
-            delete(
-                    generation,
-                    entity,
-                    keys.address(entity)
-                            .add("if_seq_no", stored.sequenceNumber())
-                            .add("if_primary_term", stored.primaryTerm()));
+            delete(generation, entity, keys.locate(entity).ifUnchanged(stored));
         }
         Deletions deletions = indexes.deletions();
         if (deletions != null) {
@@ -113,9 +98,7 @@ final class DocumentListing {
             return;
         }
         indexes.refresh(generation);
-        JsonObject byId = JSON.createObjectBuilder()
-                .add("term", JSON.createObjectBuilder().add("_id", entity.id()))
-                .build();
+        JsonObject byId = objectOf("term", objectOf("_id", JSON.createValue(entity.id())));
         for (JsonObject hit : hits(generation, search(byId, 1_000))) {
             if (isStray(hit)) {
                 // Conditional, because a delivery may have replaced the stray with the entity's document.
@@ -151,16 +134,7 @@ final class DocumentListing {
     }
 
     private List<JsonObject> hits(int generation, JsonObjectBuilder search) throws InterruptedException {
-        String index = indexes.index(generation);
-        return api.send(
-                        "POST",
-                        "/" + index + "/_search",
-                        Map.of("allow_partial_search_results", "false"),
-                        search.build())
-                .require("search " + index)
-                .getJsonObject("hits")
-                .getJsonArray("hits")
-                .getValuesAs(JsonObject.class);
+        return api.hits(indexes.index(generation), search.build());
     }
 
     private boolean isStray(JsonObject hit) {

@@ -110,10 +110,7 @@ final class DocumentRepair {
         }
         EntityRef entity = place.entity();
         identity.exclude(entity == null ? place.address().id() : identity.sampleId(entity));
-        JsonObjectBuilder target = place.address()
-                .toJson()
-                .add("if_seq_no", stored.sequenceNumber())
-                .add("if_primary_term", stored.primaryTerm());
+        JsonObjectBuilder target = place.address().ifUnchanged(stored);
         String line = RestApi.JSON.createObjectBuilder().add("delete", target).build() + "\n";
         return succeeded(send(line.getBytes(UTF_8)));
     }

@@ -4,9 +4,9 @@ package dev.fanout.opensearch;
 import static dev.fanout.opensearch.DocumentEncoder.METADATA;
 import static dev.fanout.opensearch.RestApi.JSON;
 import static dev.fanout.opensearch.RestApi.object;
+import static dev.fanout.opensearch.RestApi.objectOf;
 
 import dev.fanout.EntityRef;
-import dev.fanout.OutageException;
 import dev.fanout.opensearch.RestApi.Reply;
 import jakarta.json.JsonArray;
 import jakarta.json.JsonObject;
@@ -75,9 +75,7 @@ final class IndexIdentity {
             return MISSING;
         }
         JsonObject description = Indexes.description(reply, index);
-        JsonObject holder = metaIndex.equals(index)
-                ? description
-                : Indexes.description(api.send("GET", "/" + metaIndex, null), metaIndex);
+        JsonObject holder = metaIndex.equals(index) ? description : api.describe(metaIndex);
         JsonObject settings = object(description, "settings", "index");
         JsonObject meta = object(holder, "mappings", "_meta");
         return uuid(description) + ":"
@@ -153,10 +151,7 @@ final class IndexIdentity {
     private int findIds(List<String> sample, List<String> live) throws InterruptedException {
         int missing = 0;
         for (JsonObject document : get(sample)) {
-            if (document.containsKey("error")) {
-                throw new OutageException(
-                        "OpenSearch could not read from " + index + ": " + new Reply(200, document).errorType(), null);
-            }
+
             if (!document.getBoolean("found", false)) {
                 missing++;
             } else if (!new StoredDocument(document).isTombstone()) {
@@ -193,13 +188,8 @@ final class IndexIdentity {
         if (ids.isEmpty()) {
             return List.of();
         }
-        JsonObject request = JSON.createObjectBuilder()
-                .add("ids", JSON.createArrayBuilder(ids))
-                .build();
-        return api.send("POST", "/" + index + "/_mget", Map.of("_source", METADATA), request)
-                .require("read from " + index)
-                .getJsonArray("docs")
-                .getValuesAs(JsonObject.class);
+        JsonObject request = objectOf("ids", JSON.createArrayBuilder(ids).build());
+        return api.multiGet(index, Map.of("_source", METADATA), request, false);
     }
 
     private List<String> searchLive() throws InterruptedException {
@@ -214,13 +204,7 @@ final class IndexIdentity {
                 .add("_source", false)
                 .add("track_total_hits", false)
                 .build();
-        return api
-                .send("POST", "/" + index + "/_search", Map.of("allow_partial_search_results", "false"), search)
-                .require("search " + index)
-                .getJsonObject("hits")
-                .getJsonArray("hits")
-                .getValuesAs(JsonObject.class)
-                .stream()
+        return api.hits(index, search).stream()
                 .filter(hit -> !hit.containsKey("_routing"))
                 .map(hit -> hit.getString("_id"))
                 .toList();

@@ -57,7 +57,7 @@ record IndexMeta(JsonObject all) {
     }
 
     static IndexMeta read(RestApi api, String index) throws InterruptedException {
-        return of(Indexes.description(api.send("GET", "/" + index, null), index));
+        return of(api.describe(index));
     }
 
     String text(String key) {

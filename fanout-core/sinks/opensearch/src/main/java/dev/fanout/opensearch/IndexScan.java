@@ -20,24 +20,13 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A shard's scan ends at the highest number that it had at the start. Otherwise it would never end under a write rate
  * above the audit's. A document that is rewritten before its turn is therefore left to the next pass.
+ *
+ * <p>The hits hold the doc values of the fields, and no {@code _source}.
  */
-final class IndexScan {
+record IndexScan(RestApi api, String index, JsonObject query, List<String> fields) {
 
     private static final String SEQUENCE = "_seq_no";
     private static final int MAX_HITS = 1_000;
-
-    private final RestApi api;
-    private final String index;
-    private final JsonObject query;
-    private final List<String> fields;
-
-    /** The hits hold the doc values of the fields, and no {@code _source}. */
-    IndexScan(RestApi api, String index, JsonObject query, List<String> fields) {
-        this.api = api;
-        this.index = index;
-        this.query = query;
-        this.fields = fields;
-    }
 
     /** The next page starts behind the number {@code after}. A window of 0 means that the shard has not been started. */
     private record Position(String uuid, int shard, long after, long end, long window) {

@@ -3,6 +3,7 @@ package dev.fanout.opensearch;
 
 import static dev.fanout.opensearch.RestApi.JSON;
 import static dev.fanout.opensearch.RestApi.object;
+import static dev.fanout.opensearch.RestApi.objectOf;
 
 import dev.fanout.OutageException;
 import dev.fanout.opensearch.RestApi.Reply;
@@ -168,7 +169,7 @@ sealed class Indexes permits ExistingIndex {
     }
 
     JsonObject describe(int generation) throws InterruptedException {
-        return description(api.send("GET", "/" + index(generation), null), index(generation));
+        return api.describe(index(generation));
     }
 
     /** Creates a generation's index unless it exists or was replaced. */
@@ -260,17 +261,12 @@ sealed class Indexes permits ExistingIndex {
     }
 
     private Reply changeAliases(JsonArrayBuilder actions) throws InterruptedException {
-        return api.send(
-                "POST",
-                "/_aliases",
-                JSON.createObjectBuilder().add("actions", actions).build());
+        return api.send("POST", "/_aliases", objectOf("actions", actions.build()));
     }
 
-    private static JsonObjectBuilder action(String verb, String index, String alias, JsonObject properties) {
-        return JSON.createObjectBuilder()
-                .add(
-                        verb,
-                        JSON.createObjectBuilder(properties).add("index", index).add("alias", alias));
+    private static JsonObject action(String verb, String index, String alias, JsonObject properties) {
+        JsonObjectBuilder target = JSON.createObjectBuilder(properties);
+        return objectOf(verb, target.add("index", index).add("alias", alias).build());
     }
 
     /** Returns the aliases of an index, except for those that are named after it. */
@@ -287,9 +283,7 @@ sealed class Indexes permits ExistingIndex {
     private Map<String, JsonObject> withSearchAlias(Map<String, JsonObject> aliases) {
         Map<String, JsonObject> all = new HashMap<>(aliases);
         if (!String.valueOf(all.get(name)).contains("fanout.deleted")) {
-            all.put(
-                    name,
-                    JSON.createObjectBuilder().add("filter", WITHOUT_TOMBSTONES).build());
+            all.put(name, objectOf("filter", WITHOUT_TOMBSTONES));
         }
         return all;
     }

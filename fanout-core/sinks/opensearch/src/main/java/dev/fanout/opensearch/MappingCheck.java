@@ -15,7 +15,6 @@ import jakarta.json.JsonObject;
 import jakarta.json.JsonValue;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -199,7 +198,7 @@ final class MappingCheck {
         if (mustSearch && !SourceChanges.of(serving).any() && !mayHold(index, diff.ignoredSoFar)) {
             IndexMeta.read(api, index).with(IndexMeta.UNINDEXED, "").store(api, index);
         }
-        return Indexes.description(api.send("GET", "/" + index, null), index);
+        return api.describe(index);
     }
 
     /** No query finds a value that is not indexed, so this reads the documents, and gives up on a large index. */
@@ -209,8 +208,7 @@ final class MappingCheck {
                 .add("size", SEARCHED)
                 .add("_source", JSON.createArrayBuilder(fields))
                 .build();
-        Reply reply =
-                api.send("POST", "/" + index + "/_search", Map.of("allow_partial_search_results", "false"), search);
+        Reply reply = api.search(index, search);
         return !(object(reply.body(), "hits").get("hits") instanceof JsonArray hits)
                 || hits.size() == SEARCHED
                 || hits.stream()

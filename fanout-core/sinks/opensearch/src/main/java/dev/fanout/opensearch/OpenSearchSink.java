@@ -241,8 +241,7 @@ public final class OpenSearchSink implements Projection, Inspectable<Projection>
         DefaultFields.update(api, indexes.index(generation));
         String serving = isSingleGeneration() ? indexes.index(0) : name;
         try {
-            searchProblems =
-                    DefaultFields.problems(serving, Indexes.description(api.send("GET", "/" + serving, null), serving));
+            searchProblems = DefaultFields.problems(serving, api.describe(serving));
         } catch (OutageException outage) {
             // Deliveries and storeId() report it.
         }

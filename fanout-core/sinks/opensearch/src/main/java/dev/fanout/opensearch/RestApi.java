@@ -137,6 +137,11 @@ final class RestApi {
         return object;
     }
 
+    /** Returns an object with one member. */
+    static JsonObject objectOf(String key, JsonValue value) {
+        return JSON.createObjectBuilder().add(key, value).build();
+    }
+
     /** Sends a GET with its own limit, for a caller that must not wait long for an unreachable server. */
     Reply get(String path, Duration limit) throws InterruptedException {
         Request request = Requests.create("GET", path, List.of(), Map.of(), null);
@@ -160,6 +165,36 @@ final class RestApi {
             reply = sendOnce(method, path, query, json);
         }
         return reply;
+    }
+
+    /** Returns an index's settings and mapping, or nothing if it is missing. */
+    JsonObject describe(String index) throws InterruptedException {
+        return Indexes.description(send("GET", "/" + index, null), index);
+    }
+
+    /** Searches an index. The reply is an error unless all shards have answered. */
+    Reply search(String index, JsonObject request) throws InterruptedException {
+        return send("POST", "/" + index + "/_search", Map.of("allow_partial_search_results", "false"), request);
+    }
+
+    /** Returns the hits of a {@link #search}. */
+    List<JsonObject> hits(String index, JsonObject request) throws InterruptedException {
+        JsonObject result = search(index, request).require("search " + index);
+        return result.getJsonObject("hits").getJsonArray("hits").getValuesAs(JsonObject.class);
+    }
+
+    /** Reads documents by id, and returns one entry for each. If the index may be missing, it then counts as empty. */
+    List<JsonObject> multiGet(String index, Map<String, String> query, JsonObject request, boolean mayBeMissing)
+            throws InterruptedException {
+        JsonObject result = send("POST", "/" + index + "/_mget", query, request).require("read from " + index);
+        List<JsonObject> entries = result.getJsonArray("docs").getValuesAs(JsonObject.class);
+        for (JsonObject entry : entries) {
+            Reply item = new Reply(200, entry);
+            if (entry.containsKey("error") && !(item.isIndexMissing() && mayBeMissing)) {
+                throw new OutageException("OpenSearch could not read from " + index + ": " + item.errorType(), null);
+            }
+        }
+        return entries;
     }
 
     private Reply sendOnce(String method, String path, Map<String, String> query, @Nullable JsonObject json)

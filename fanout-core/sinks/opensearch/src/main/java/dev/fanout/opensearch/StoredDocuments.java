@@ -2,12 +2,10 @@
 package dev.fanout.opensearch;
 
 import static dev.fanout.opensearch.RestApi.JSON;
+import static dev.fanout.opensearch.RestApi.objectOf;
 
 import dev.fanout.EntityRef;
 import dev.fanout.Event;
-import dev.fanout.OutageException;
-import dev.fanout.opensearch.RestApi.Reply;
-import jakarta.json.JsonArray;
 import jakarta.json.JsonArrayBuilder;
 import jakarta.json.JsonObject;
 import java.util.HashMap;
@@ -17,20 +15,10 @@ import java.util.Optional;
 import java.util.stream.Gatherers;
 
 /** Reads documents by id. It reads in real time, so it sees writes that no refresh has made searchable yet. */
-final class StoredDocuments {
+record StoredDocuments(RestApi api, Indexes indexes, DocumentKeys keys) {
 
     /** Limits the memory for whole documents. */
     private static final int DOCUMENTS_PER_REQUEST = 100;
-
-    private final RestApi api;
-    private final Indexes indexes;
-    private final DocumentKeys keys;
-
-    StoredDocuments(RestApi api, Indexes indexes, DocumentKeys keys) {
-        this.keys = keys;
-        this.api = api;
-        this.indexes = indexes;
-    }
 
     /** Returns the document, or its version if the mapping disables {@code _source}. */
     Optional<?> read(int generation, EntityRef entity) throws InterruptedException {
@@ -133,20 +121,10 @@ final class StoredDocuments {
             throws InterruptedException {
         JsonArrayBuilder targets = JSON.createArrayBuilder();
         addresses.forEach(address -> targets.add(address.toJson()));
-        JsonArray documents = api.send(
-                        "POST",
-                        "/" + index + "/_mget",
-                        query,
-                        JSON.createObjectBuilder().add("docs", targets).build())
-                .require("read from " + index)
-                .getJsonArray("docs");
+        List<JsonObject> documents = api.multiGet(index, query, objectOf("docs", targets.build()), mayBeMissing);
         Map<DocumentAddress, StoredDocument> found = new HashMap<>();
         for (int i = 0; i < addresses.size(); i++) {
-            JsonObject document = documents.getJsonObject(i);
-            Reply item = new Reply(200, document);
-            if (document.containsKey("error") && !(item.isIndexMissing() && mayBeMissing)) {
-                throw new OutageException("OpenSearch could not read from " + index + ": " + item.errorType(), null);
-            }
+            JsonObject document = documents.get(i);
             if (document.getBoolean("found", false)) {
                 found.put(addresses.get(i), new StoredDocument(document));
             }

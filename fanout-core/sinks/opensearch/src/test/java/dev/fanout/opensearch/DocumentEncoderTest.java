@@ -78,7 +78,7 @@ class DocumentEncoderTest {
 
         assertThat(lines).containsExactly(action.toString(), document.toString());
         assertThat(action.getJsonObject("index"))
-                .containsAllEntriesOf(encoder.keys().address(entity).build());
+                .containsAllEntriesOf(encoder.keys().locate(entity).toJson().build());
         assertThat(Stamp.parse(document.getValue("/fanout/stamp")).checksum())
                 .isEqualTo(Stamp.checksum(JSON.createPointer("/fanout/stamp").remove(document)));
     }
