@@ -17,7 +17,6 @@ import java.util.List;
 import java.util.Objects;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
-import redis.clients.jedis.UnifiedJedis;
 
 /**
  * Writes a batch as pipelined calls of one compare-and-set script, and turns the replies into outcomes.
@@ -80,7 +79,6 @@ final class BatchWriter {
     /** A slow server must not make a call reach the engine's handler timeout, which counts against the event. */
     private static final long CALL_BUDGET_NANOS = Duration.ofSeconds(10).toNanos();
 
-    private final UnifiedJedis jedis;
     private final Client client;
     private final KeyLayout layout;
     private final Function<Event, @Nullable String> value;
@@ -93,7 +91,6 @@ final class BatchWriter {
     private final @Nullable PlainValues plain;
 
     BatchWriter(
-            UnifiedJedis jedis,
             Client client,
             KeyLayout layout,
             Function<Event, @Nullable String> value,
@@ -104,7 +101,6 @@ final class BatchWriter {
             @Nullable ReplicaWait replicaWait,
             @Nullable PlainValues plain) {
         this.plain = plain;
-        this.jedis = jedis;
         this.client = client;
         this.layout = layout;
         this.value = value;
@@ -271,7 +267,7 @@ final class BatchWriter {
 
     private Outcome sendAlone(Event event, Script.Call call) {
         try {
-            reportConflict(event, client.onMaster(() -> call.run(jedis)));
+            reportConflict(event, client.runAlone(call));
             return Outcome.applied();
         } catch (RuntimeException failure) {
             return outcomeOf(failure);

@@ -123,13 +123,16 @@ final class Client {
 
     /** Runs scripts in a pipeline, and returns their replies. Repeats a failed call alone, and throws if it fails again. */
     List<@Nullable Object> run(List<Script.Call> calls) {
-        List<Reply<Object>> replies;
         try {
-            replies = pipeline(calls, (pipeline, call) -> call.addTo(pipeline));
+            return runInterruptibly(calls);
         } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
             throw new FanoutException("interrupted while waiting for Redis", interrupted);
         }
+    }
+
+    List<@Nullable Object> runInterruptibly(List<Script.Call> calls) throws InterruptedException {
+        List<Reply<Object>> replies = pipeline(calls, (pipeline, call) -> call.addTo(pipeline));
         List<@Nullable Object> results = new ArrayList<>();
         for (int i = 0; i < calls.size(); i++) {
             Script.Call call = calls.get(i);

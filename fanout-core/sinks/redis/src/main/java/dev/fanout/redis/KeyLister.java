@@ -29,10 +29,6 @@ final class KeyLister {
 
     private final UnaryOperator<List<String>> entityKeys;
 
-    KeyLister(Client client, KeyLayout layout, int windowSize) {
-        this(client, layout, windowSize, new OwnHashes(client, layout)::written);
-    }
-
     /** The function translates a page of hashes to the keys that their entities have in the layout. */
     KeyLister(Client client, KeyLayout layout, int windowSize, UnaryOperator<List<String>> entityKeys) {
         this.entityKeys = entityKeys;

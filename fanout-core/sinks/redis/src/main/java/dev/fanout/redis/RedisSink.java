@@ -99,7 +99,7 @@ public final class RedisSink implements Projection, Inventory, AuditedStore {
         this.jedis = builder.jedis;
         this.client = new Client(jedis);
         this.layout = new KeyLayout(builder.name);
-        this.markers = new StoreMarkers(jedis, client, layout);
+        this.markers = new StoreMarkers(client, layout);
         this.owners = new KeyOwners(client, markers, builder.name, builder.isShared);
         this.hashes = new OwnHashes(client, layout);
         this.isPlain = builder.key != null;
@@ -110,7 +110,6 @@ public final class RedisSink implements Projection, Inventory, AuditedStore {
                 builder.ttl,
                 builder.replicaWait != null);
         this.writer = new BatchWriter(
-                jedis,
                 client,
                 layout,
                 builder.value,
@@ -120,9 +119,7 @@ public final class RedisSink implements Projection, Inventory, AuditedStore {
                 owners.ownership(),
                 builder.replicaWait,
                 isPlain ? strings : null);
-        this.lister = isPlain
-                ? new KeyLister(client, layout, LIST_WINDOW, strings::entityKeys)
-                : new KeyLister(client, layout, LIST_WINDOW);
+        this.lister = new KeyLister(client, layout, LIST_WINDOW, isPlain ? strings::entityKeys : hashes::written);
         this.value = builder.value;
         this.audited = isPlain
                 ? new AuditedStrings(

@@ -10,7 +10,6 @@ import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.IntStream;
-import redis.clients.jedis.UnifiedJedis;
 import redis.clients.jedis.util.JedisClusterCRC16;
 
 /**
@@ -52,7 +51,6 @@ final class StoreMarkers {
     private static final int CLUSTER_MARKERS = 256;
     private static final Seen NOTHING = new Seen("", 0);
 
-    private final UnifiedJedis jedis;
     private final Client client;
     /** The keys, by slot range. */
     private final List<String> keys;
@@ -62,8 +60,7 @@ final class StoreMarkers {
 
     private record Seen(String token, long count) {}
 
-    StoreMarkers(UnifiedJedis jedis, Client client, KeyLayout layout) {
-        this.jedis = jedis;
+    StoreMarkers(Client client, KeyLayout layout) {
         this.client = client;
         String[] found = new String[client.isCluster() ? CLUSTER_MARKERS : 1];
         for (int number = 0, missing = found.length; missing > 0; number++) {
@@ -88,11 +85,8 @@ final class StoreMarkers {
     String storeId() throws InterruptedException {
         inUse = true;
         List<Script.Call> calls = keys.stream().map(key -> call(key, 0)).toList();
-        List<Client.Reply<Object>> replies = client.pipeline(calls, (pipeline, call) -> call.addTo(pipeline));
         StringBuilder tokens = new StringBuilder();
-        for (int i = 0; i < calls.size(); i++) {
-            Script.Call call = calls.get(i);
-            Object reply = replies.get(i).succeeded() ? replies.get(i).value() : client.onMaster(() -> call.run(jedis));
+        for (Object reply : client.runInterruptibly(calls)) {
             tokens.append(parse(Objects.requireNonNull(reply)).token());
         }
         return UUID.nameUUIDFromBytes(bytes(tokens.toString())).toString();

@@ -300,7 +300,8 @@ class RedisSinkTest extends ProjectionContract {
     @Test
     void a_listing_crosses_scan_windows_and_resumes_in_another_process() throws Exception {
         applyAll(sink, events(100, 1));
-        KeyLister lister = new KeyLister(new Client(client), new KeyLayout("assets"), 30);
+        OwnHashes hashes = new OwnHashes(new Client(client), new KeyLayout("assets"));
+        KeyLister lister = new KeyLister(hashes.client(), hashes.layout(), 30, hashes::written);
         List<EntityRef> listed = new ArrayList<>();
         for (List<EntityRef> page = lister.list(null, 7);
                 !page.isEmpty();
