@@ -92,20 +92,11 @@ public record Event(
      */
     @CheckReturnValue
     public Event in(int number) {
-        return number == incarnation
-                ? this
-                : new Event(
-                        id,
-                        entity,
-                        version,
-                        type,
-                        payload,
-                        headers,
-                        occurredAt,
-                        deleted,
-                        number,
-                        tenantSequence,
-                        replayed);
+        if (number == incarnation) {
+            return this;
+        }
+        return new Event(
+                id, entity, version, type, payload, headers, occurredAt, deleted, number, tenantSequence, replayed);
     }
 
     /**

@@ -124,7 +124,7 @@ public final class Filter {
             throw new IllegalArgumentException(
                     "filter has " + conditions.size() + " conditions; at most " + MAX_CONDITIONS + " are allowed");
         }
-        this.payload = PayloadConditions.of(this.conditions);
+        this.payload = new PayloadConditions(this.conditions);
     }
 
     private static Set<String> sorted(Collection<String> texts) {

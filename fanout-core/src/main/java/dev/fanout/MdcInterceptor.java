@@ -12,9 +12,6 @@ final class MdcInterceptor implements FanoutInterceptor {
     private static final String ENTITY = "fanout.entity";
     private static final String EVENT = "fanout.event";
 
-    /** Creates the interceptor. */
-    MdcInterceptor() {}
-
     @Override
     public Scope beforeDelivery(Delivery delivery) {
         List<Event> events = delivery.events();

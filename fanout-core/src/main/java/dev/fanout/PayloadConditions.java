@@ -35,16 +35,12 @@ final class PayloadConditions {
     /** A comparison. Strings are kept unquoted, as the parser returns them. */
     private record Check(long bit, Set<String> texts, Set<String> literals) {}
 
-    private PayloadConditions(List<Condition> conditions) {
+    /** Compiles up to 64 conditions. */
+    PayloadConditions(List<Condition> conditions) {
         for (int i = 0; i < conditions.size(); i++) {
             add(conditions.get(i), 1L << i);
         }
         this.all = root.below;
-    }
-
-    /** Compiles up to 64 conditions. */
-    static PayloadConditions of(List<Condition> conditions) {
-        return new PayloadConditions(conditions);
     }
 
     private void add(Condition condition, long bit) {

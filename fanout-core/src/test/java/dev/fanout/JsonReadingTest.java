@@ -20,7 +20,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class JsonReadingTest {
 
     private static final PayloadConditions Z_IS_ONE =
-            PayloadConditions.of(Filter.anyType().where("payload.z").equalTo(1).conditions());
+            new PayloadConditions(Filter.anyType().where("payload.z").equalTo(1).conditions());
 
     static Stream<Named<String>> beyondJacksonsDefaults() {
         // "Ab" and "BA" have the same hash in Jackson's table of names.

@@ -20,7 +20,7 @@ final class AwaitedEventProblems {
 
     /** Returns the problems of a child with parked events, of which the argument has those that assume failures. */
     static List<Problem> ofChild(Storage<?> store, Attachment child, List<Problem> problems) {
-        Rejections parked = histories(store).rejections(child);
+        Rejections parked = store.filterHistories().rejections(child);
         List<Problem> all = new ArrayList<>(problems);
         if (parked.failed() == 0 && parked.waiting() + parked.requested() > 0) {
             all.removeIf(problem -> ProblemKind.PARKED_EVENTS.is(problem) || ProblemKind.ORDER_NOT_STRICT.is(problem));
@@ -38,7 +38,7 @@ final class AwaitedEventProblems {
     static List<Problem> ofQueue(Storage<?> store, Queue.Statistics queue, List<Problem> problems) {
         // Only the instance of the last dead item is probed, so that a health check does not read every instance.
         Queue.Depth last = queue.lastDead();
-        FilterHistories histories = histories(store);
+        FilterHistories histories = store.filterHistories();
         if (last == null
                 || histories
                         .rejectedItems(queue.queue(), last.tenant(), last.instance(), "", 1)
@@ -57,10 +57,6 @@ final class AwaitedEventProblems {
                             + ProblemText.count(items, "item")));
         }
         return all;
-    }
-
-    private static FilterHistories histories(Storage<?> store) {
-        return store.filterHistories();
     }
 
     private static Problem problem(String child, String parked) {

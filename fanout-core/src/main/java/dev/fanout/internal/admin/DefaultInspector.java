@@ -91,7 +91,7 @@ public final class DefaultInspector implements Inspector, Diagnostics, DeliveryT
     public List<NodeStatus> nodes() {
         Leases leases = engine.requireOpen().leases();
         Survey survey = leases.survey();
-        Map<Long, Integer> versions = engine.requireOpen().leases().schemaVersions();
+        Map<Long, Integer> versions = leases.schemaVersions();
         return survey.nodes().stream()
                 .map(stored -> nodeStatus(stored, survey, versions.get(stored.no())))
                 .sorted(Comparator.comparing(NodeStatus::name).thenComparingLong(NodeStatus::number))

@@ -158,10 +158,8 @@ public final class DefaultQueue implements Queue, DeadItemOperations {
 
         @Override
         public List<ParkedEntity> list(int limit) {
-            List<ParkedEntity> parked =
-                    engine.requireOpen().blocks().parked(name, instance.tenant(), instance.id(), checkLimit(limit));
-            checkKnown(parked);
-            return parked;
+            return checkKnown(
+                    engine.requireOpen().blocks().parked(name, instance.tenant(), instance.id(), checkLimit(limit)));
         }
 
         @Override
@@ -233,11 +231,12 @@ public final class DefaultQueue implements Queue, DeadItemOperations {
     }
 
     /** Verifies the queue's name after an empty result, until the name has been confirmed once. */
-    private void checkKnown(List<?> found) {
+    private <E> List<E> checkKnown(List<E> found) {
         if (!known && found.isEmpty()) {
             requireKnown();
         }
         known = true;
+        return found;
     }
 
     @Override
@@ -374,18 +373,14 @@ public final class DefaultQueue implements Queue, DeadItemOperations {
     @Override
     public List<String> tenants(String after, int limit) {
         String start = Objects.requireNonNull(after, "after").isEmpty() ? after : EntityRef.checkTenant(after);
-        List<String> tenants = engine.requireOpen().claims().tenants(name, start, checkLimit(limit));
-        checkKnown(tenants);
-        return tenants;
+        return checkKnown(engine.requireOpen().claims().tenants(name, start, checkLimit(limit)));
     }
 
     @Override
     public List<Depth> depths(String tenant, int limit) {
-        List<Depth> depths = engine.requireOpen()
+        return checkKnown(engine.requireOpen()
                 .claims()
-                .depths(name, EntityRef.checkTenant(tenant), Optional.empty(), checkLimit(limit));
-        checkKnown(depths);
-        return depths;
+                .depths(name, EntityRef.checkTenant(tenant), Optional.empty(), checkLimit(limit)));
     }
 
     @Override
@@ -455,9 +450,7 @@ public final class DefaultQueue implements Queue, DeadItemOperations {
     }
 
     private List<InstanceStatus> statuses(Selection selection, int limit) {
-        List<InstanceStatus> found = controls().statuses(name, selection, checkLimit(limit));
-        checkKnown(found);
-        return found;
+        return checkKnown(controls().statuses(name, selection, checkLimit(limit)));
     }
 
     private InstanceControls controls() {

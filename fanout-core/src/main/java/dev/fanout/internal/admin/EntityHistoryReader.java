@@ -8,13 +8,7 @@ import dev.fanout.internal.engine.Engine;
 import dev.fanout.internal.upcast.Upcasters;
 
 /** Reads the history of an entity, in any process. */
-public final class EntityHistoryReader {
-
-    private final Engine<?> engine;
-
-    public EntityHistoryReader(Engine<?> engine) {
-        this.engine = engine;
-    }
+public record EntityHistoryReader(Engine<?> engine) {
 
     /**
      * Reads the page that follows a version.

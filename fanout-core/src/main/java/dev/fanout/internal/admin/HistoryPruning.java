@@ -18,16 +18,10 @@ import java.util.List;
 import java.util.Set;
 
 /** Removes old history on the caller's thread, batch by batch, if no child needs it. */
-public final class HistoryPruning {
+public record HistoryPruning(Storage<?> store) {
 
     private static final SanitizingLogger LOG = SanitizingLogger.of(HistoryPruning.class);
     private static final int BATCH_SIZE = 10_000;
-
-    private final Storage<?> store;
-
-    public HistoryPruning(Storage<?> store) {
-        this.store = store;
-    }
 
     /**
      * Removes events older than a given age, and returns their number.

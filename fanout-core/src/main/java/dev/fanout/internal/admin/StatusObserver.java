@@ -61,10 +61,7 @@ final class StatusObserver {
                 engine.services().childRegistry()::declares,
                 () -> false,
                 config.lagLimits().stuck(window),
-                config.settings(),
-                store.platform(),
-                config.listener(),
-                config.warnings(),
+                config,
                 new HandlerOutageStatusStore(store));
     }
 

@@ -20,15 +20,9 @@ import java.util.Set;
  *
  * @param <T> the store's transaction handle
  */
-public final class StreamDeletion<T> {
+public record StreamDeletion<T>(Engine<T> engine) {
 
     private static final SanitizingLogger LOG = SanitizingLogger.of(StreamDeletion.class);
-
-    private final Engine<T> engine;
-
-    public StreamDeletion(Engine<T> engine) {
-        this.engine = engine;
-    }
 
     /**
      * Deletes a stream.

@@ -14,13 +14,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** Reads the events of a tenant, in any process. */
-public final class TenantEventReader {
-
-    private final Engine<?> engine;
-
-    public TenantEventReader(Engine<?> engine) {
-        this.engine = engine;
-    }
+public record TenantEventReader(Engine<?> engine) {
 
     /**
      * Reads the next page of a tenant's events.

@@ -19,13 +19,7 @@ import java.util.Objects;
 import java.util.function.Supplier;
 
 /** Schedules and cancels timers in the application's transaction. */
-public final class TimerScheduler<T> {
-
-    private final Engine<T> engine;
-
-    public TimerScheduler(Engine<T> engine) {
-        this.engine = engine;
-    }
+public record TimerScheduler<T>(Engine<T> engine) {
 
     /** Stores a timer. The planner validates and encodes the append as if it were written now. */
     public void schedule(T tx, String name, Instant dueAt, Append append, Supplier<AppendPlan> planner) {

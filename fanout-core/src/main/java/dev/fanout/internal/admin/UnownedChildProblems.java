@@ -20,17 +20,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Explains why no live node runs a child, and how to rename or detach it. */
-final class UnownedChildProblems {
-
-    private final Storage<?> store;
-    private final Survey survey;
-    private final List<Node> live;
-
-    UnownedChildProblems(Storage<?> store, Survey survey, List<Node> live) {
-        this.store = store;
-        this.survey = survey;
-        this.live = live;
-    }
+record UnownedChildProblems(Storage<?> store, Survey survey, List<Node> live) {
 
     Problem unowned(ChildStatus child, Set<String> required) {
         String declared = child.attachment().declared();

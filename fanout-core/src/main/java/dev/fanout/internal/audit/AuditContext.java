@@ -42,21 +42,7 @@ record AuditContext(
         }
         try (CallWatchdog watchdog =
                 CallWatchdog.unreported(store.platform(), config.longestTimeout(Stream.ofNullable(audit.child())))) {
-            watchdog.begin();
-            R result;
-            try {
-                result = code.call();
-            } catch (Throwable failure) {
-                if (watchdog.end()) {
-                    throw watchdog.timeoutException(failure);
-                }
-                throw failure;
-            }
-            // An interrupted call may have returned a partial result.
-            if (watchdog.end()) {
-                throw watchdog.timeoutException(null);
-            }
-            return Objects.requireNonNull(result, () -> what + " returned null");
+            return Objects.requireNonNull(watchdog.callToEnd(null, code::call), () -> what + " returned null");
         }
     }
 }

@@ -232,10 +232,7 @@ final class Expectations {
         DeliveryContext tenants = target == null
                 ? null
                 : context.config().deliveryContext(context.audit().name());
-        return tenants == null
-                ? store.content(event)
-                : ContextCalls.callAndClose(
-                        ContextCalls.open(tenants, event.entity().tenant()), () -> store.content(event));
+        return ContextCalls.callFor(tenants, event.entity().tenant(), () -> store.content(event));
     }
 
     /** Logs only the exception's class, because its message may quote the payload. */

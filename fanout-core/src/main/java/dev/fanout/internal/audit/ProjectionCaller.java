@@ -2,7 +2,6 @@
 package dev.fanout.internal.audit;
 
 import dev.fanout.ChildSpec;
-import dev.fanout.DeliveryContext;
 import dev.fanout.Event;
 import dev.fanout.Outcome;
 import dev.fanout.internal.call.DeliveryScope;
@@ -24,27 +23,15 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Calls a child's projection for a repair, with the interceptors and the tenant's context of a delivery. */
-final class ProjectionCaller<T> {
+record ProjectionCaller<T>(
+        Storage<T> store,
+        EngineConfig<T> config,
+        Function<String, ChildSpec<T>> children,
+        UnaryOperator<ChildSpec<T>> interceptors) {
 
     /** Makes the store roll back a dry run. */
     private static final class Rollback extends RuntimeException {
         private static final long serialVersionUID = 1;
-    }
-
-    private final Storage<T> store;
-    private final EngineConfig<T> config;
-    private final Function<String, ChildSpec<T>> children;
-    private final UnaryOperator<ChildSpec<T>> interceptors;
-
-    ProjectionCaller(
-            Storage<T> store,
-            EngineConfig<T> config,
-            Function<String, ChildSpec<T>> children,
-            UnaryOperator<ChildSpec<T>> interceptors) {
-        this.store = store;
-        this.config = config;
-        this.children = children;
-        this.interceptors = interceptors;
     }
 
     AuditedTable.Redelivery redelivery(Target target, EntityState entity, Event event, boolean expectedFromEvent) {
@@ -152,11 +139,8 @@ final class ProjectionCaller<T> {
         }
 
         private <R> R inTenantContext(Callable<R> code) throws Exception {
-            DeliveryContext tenants = config.deliveryContext(child.name());
-            return tenants == null
-                    ? code.call()
-                    : ContextCalls.callAndClose(
-                            ContextCalls.open(tenants, event.entity().tenant()), code);
+            return ContextCalls.callFor(
+                    config.deliveryContext(child.name()), event.entity().tenant(), code);
         }
     }
 }

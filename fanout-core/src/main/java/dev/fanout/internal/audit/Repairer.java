@@ -24,22 +24,14 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /** Corrects entries that were confirmed just now, within the cap. */
-final class Repairer {
+record Repairer(
+        AuditContext context,
+        Comparison comparison,
+        AuditState state,
+        @Nullable Target target) {
 
     private static final SanitizingLogger LOG = SanitizingLogger.of(Repairer.class);
     private static final int MAX_FAILURES = 3;
-
-    private final AuditContext context;
-    private final Comparison comparison;
-    private final AuditState state;
-    private final @Nullable Target target;
-
-    Repairer(AuditContext context, Comparison comparison, AuditState state, @Nullable Target target) {
-        this.target = target;
-        this.context = context;
-        this.comparison = comparison;
-        this.state = state;
-    }
 
     /** Returns whether new findings are repaired at once. During a pass they wait, because their number is not known yet. */
     boolean isAutomatic() {

@@ -59,7 +59,16 @@ public final class EngineAccess {
      *
      * @param <T> the store's transaction handle
      */
-    public interface Internals<T> extends DirectAppends<T>, ChildBackfills, TestResets {
+    public interface Internals<T> extends DirectAppends<T>, TestResets {
+
+        /**
+         * Starts a rebuild in place that does not empty the store. This process need not declare the child.
+         *
+         * @param attachment the number of the child's attachment. Nothing happens if that was replaced, so that concurrent
+         *     callers start one rebuild
+         * @throws dev.fanout.StartRefusedException if the child cannot be rebuilt now
+         */
+        void backfill(int attachment);
 
         /** Implements {@link EngineAccess#lag}. */
         Status lag();

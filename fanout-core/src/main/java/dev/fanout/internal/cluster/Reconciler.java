@@ -86,16 +86,6 @@ public final class Reconciler implements Worker, LeaseGuard {
      */
     public record Job(Set<String> needs, Set<String> prefers, Object of, Set<String> after) {
 
-        /** Creates a job whose resource was never renamed. */
-        public Job(Set<String> needs, Set<String> prefers, Object of) {
-            this(needs, prefers, of, Set.of());
-        }
-
-        /** Creates a job without preferred capabilities. */
-        public Job(Set<String> needs, Object of) {
-            this(needs, Set.of(), of);
-        }
-
         /** Returns the nodes that are eligible for this job. */
         List<Node> eligibleNodes(List<Node> nodes) {
             List<Node> able = capable(nodes, needs);

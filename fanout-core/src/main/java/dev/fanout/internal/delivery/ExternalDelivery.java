@@ -41,10 +41,7 @@ public record ExternalDelivery(
     }
 
     private List<Outcome> applyInContext(List<Event> batch) throws Exception {
-        return context == null
-                ? projection.apply(batch)
-                : ContextCalls.callAndClose(
-                        ContextCalls.open(context, batch.getFirst().entity().tenant()), () -> projection.apply(batch));
+        return ContextCalls.callFor(context, batch.getFirst().entity().tenant(), () -> projection.apply(batch));
     }
 
     @Override

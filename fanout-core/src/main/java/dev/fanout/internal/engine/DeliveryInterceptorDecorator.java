@@ -21,23 +21,11 @@ import org.jspecify.annotations.Nullable;
  * Wraps the user code of one child in the interceptors. Without interceptors, a projection stays unwrapped. The
  * wrappers serve deliveries only: they hide {@code reset} and any other interface of the projection.
  */
-public final class DeliveryInterceptorDecorator {
-
-    private final FanoutInterceptorChain fanoutInterceptorChain;
-    private final String child;
-    private final String source;
-    private final boolean fromHistory;
+public record DeliveryInterceptorDecorator(
+        FanoutInterceptorChain fanoutInterceptorChain, String child, String source, boolean fromHistory) {
 
     private record InterceptedDelivery(String child, String source, List<Event> events, boolean fromHistory)
             implements Delivery {}
-
-    private DeliveryInterceptorDecorator(
-            FanoutInterceptorChain fanoutInterceptorChain, String child, String source, boolean fromHistory) {
-        this.fanoutInterceptorChain = fanoutInterceptorChain;
-        this.child = child;
-        this.source = source;
-        this.fromHistory = fromHistory;
-    }
 
     /** Returns a spec that holds the intercepted projection of a child, and none of its options. */
     static <T> ChildSpec<T> child(
@@ -58,13 +46,10 @@ public final class DeliveryInterceptorDecorator {
             FanoutInterceptorChain fanoutInterceptorChain, String queue, ConsumerSpec spec) {
         var calls = new DeliveryInterceptorDecorator(fanoutInterceptorChain, queue, queue, false);
         ConsumerSpec.Handler target = spec.handler();
-        return new ConsumerSpec(
+        return withHandler(
+                spec,
                 item -> fanoutInterceptorChain.deliver(
-                        calls.call(List.of(item.event())), () -> target.handle(item), List::of),
-                spec.concurrency(),
-                spec.lease(),
-                spec.tenant(),
-                spec.instance());
+                        calls.call(List.of(item.event())), () -> target.handle(item), List::of));
     }
 
     /** Runs a consumer's handler in the context of each item's tenant. */
@@ -73,13 +58,13 @@ public final class DeliveryInterceptorDecorator {
             return spec;
         }
         ConsumerSpec.Handler target = spec.handler();
-        return new ConsumerSpec(
-                item -> ContextCalls.callAndClose(
-                        ContextCalls.open(context, item.event().entity().tenant()), () -> target.handle(item)),
-                spec.concurrency(),
-                spec.lease(),
-                spec.tenant(),
-                spec.instance());
+        return withHandler(
+                spec,
+                item -> ContextCalls.callFor(context, item.event().entity().tenant(), () -> target.handle(item)));
+    }
+
+    private static ConsumerSpec withHandler(ConsumerSpec spec, ConsumerSpec.Handler handler) {
+        return new ConsumerSpec(handler, spec.concurrency(), spec.lease(), spec.tenant(), spec.instance());
     }
 
     private Projection wrap(Projection target) {

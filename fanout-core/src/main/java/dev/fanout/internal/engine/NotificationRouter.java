@@ -127,7 +127,7 @@ public final class NotificationRouter implements Notifications.Listener, Pending
         }
     }
 
-    private void forward(Consumer<Notifications.Listener> what) {
+    private void forward(Consumer<LocalNode<?>> what) {
         LocalNode<?> running = node;
         if (running != null) {
             what.accept(running);
@@ -173,10 +173,7 @@ public final class NotificationRouter implements Notifications.Listener, Pending
 
     @Override
     public void changesCommitted(String topic) {
-        LocalNode<?> running = node;
-        if (running != null) {
-            running.changesCommitted(topic);
-        }
+        forward(receiver -> receiver.changesCommitted(topic));
     }
 
     @Override

@@ -13,7 +13,6 @@ import dev.fanout.internal.problem.ProblemKind;
 import dev.fanout.internal.ratelimit.ThrottledChildren;
 import dev.fanout.internal.runtime.NextStep;
 import dev.fanout.internal.runtime.PoolLimiter;
-import dev.fanout.internal.runtime.WarningThrottle;
 import dev.fanout.internal.runtime.Worker;
 import dev.fanout.internal.store.Cursors.Counts;
 import dev.fanout.internal.store.FailureFacts.Failure;
@@ -24,6 +23,7 @@ import dev.fanout.internal.store.Layout;
 import dev.fanout.internal.store.Platform;
 import dev.fanout.internal.store.PoolUsage;
 import dev.fanout.internal.store.Storage;
+import dev.fanout.internal.topology.EngineConfig;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -93,7 +93,7 @@ public final class LagMonitor implements Worker {
      * @param layout the streams and children; empty before the store is open
      * @param known whether this process declares a child
      * @param listenLost whether this process has lost its LISTEN connection
-     * @param warnings the throttle whose summaries the monitor flushes
+     * @param config has the throttle whose summaries the monitor flushes
      */
     public LagMonitor(
             Storage<?> store,
@@ -101,13 +101,12 @@ public final class LagMonitor implements Worker {
             Predicate<Place> known,
             BooleanSupplier listenLost,
             LagLimits limits,
-            Settings settings,
-            Platform platform,
-            FanoutListener listener,
-            WarningThrottle warnings,
+            EngineConfig<?> config,
             HandlerOutageStatusStore handlerOutageStatusStore) {
+        Settings settings = config.settings();
+        this.platform = store.platform();
         this.handlerOutageStatusStore = handlerOutageStatusStore;
-        this.failureBuffer = new PartitionFailureBuffer(warnings);
+        this.failureBuffer = new PartitionFailureBuffer(config.warnings());
         Optional<PoolUsage> pool = settings.poolLimiter() ? store.poolUsage() : Optional.empty();
         this.handlerTimes = new HandlerTimes(new PoolLimiter(pool.orElse(null), platform));
         this.slowHandlerReporter = new SlowHandlerReporter(store, layout, handlerTimes, limits.late());
@@ -118,8 +117,7 @@ public final class LagMonitor implements Worker {
         this.known = known;
         this.listenOutageDetector = new ListenOutageDetector(listenLost, limits.late());
         this.limits = limits;
-        this.platform = platform;
-        this.listener = listener;
+        this.listener = config.listener();
         Duration third = limits.late().dividedBy(3);
         this.interval = third.compareTo(LONGEST_INTERVAL) < 0 ? third : LONGEST_INTERVAL;
         this.relayTimeout = limits.late()
@@ -330,14 +328,13 @@ public final class LagMonitor implements Worker {
         Duration age = age(place, now);
         if (pipeline.waitsAtBarrier(place)) {
             // Only the earlier partitions show whether the child is stuck. The trend starts when they are finished.
-            trends.remove(Resource.PartitionResource.name(place.child(), place.partition()));
+            trends.remove(resource(place));
         }
         boolean backfilling = place.ofHistory().unfilled() > 0;
         if (throttled.limitOf(place.child(), backfilling).isPresent()) {
-            lagTrendClassifier(Resource.PartitionResource.name(place.child(), place.partition()))
-                    .excuse(now);
+            lagTrendClassifier(resource(place)).excuse(now);
         }
-        State state = lagTrendClassifier(Resource.PartitionResource.name(place.child(), place.partition()))
+        State state = lagTrendClassifier(resource(place))
                 .classify(now, UpstreamBacklogCalculator.level(place), age, pipeline.isUpstreamDraining(place));
         return new Lag(
                 place.due() + place.ofHistory().unfilled(),
@@ -347,7 +344,7 @@ public final class LagMonitor implements Worker {
 
     /** An outage is not a burst. The wait tells it from a backlog that drains with occasional failures. */
     private boolean keepsFailing(Place place, long now) {
-        Stall stall = stalls.get(Resource.PartitionResource.name(place.child(), place.partition()));
+        Stall stall = stalls.get(resource(place));
         return stall != null
                 && now - stall.since() >= limits.late().toNanos() / 2
                 && place.failure().filter(Status.Failure::current).isPresent();
@@ -358,7 +355,7 @@ public final class LagMonitor implements Worker {
      * the age is at least the time for which the cursor has been seen at its position.
      */
     private Duration age(Place place, long now) {
-        String resource = Resource.PartitionResource.name(place.child(), place.partition());
+        String resource = resource(place);
         long position = place.cursor().position();
         Stall known = stalls.get(resource);
         if (place.due() == 0) {
@@ -369,6 +366,10 @@ public final class LagMonitor implements Worker {
             return Duration.ofNanos(now - known.since());
         }
         return place.age();
+    }
+
+    private static String resource(Place place) {
+        return Resource.PartitionResource.name(place.child(), place.partition());
     }
 
     private boolean isDraining(String resource) {

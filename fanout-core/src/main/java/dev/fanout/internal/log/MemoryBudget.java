@@ -46,15 +46,6 @@ public final class MemoryBudget {
     }
 
     /**
-     * Returns how many of a batch's {@link Settings#slabRecords()} slots a record occupies, for callers that collect
-     * records singly.
-     */
-    public int slots(LogRecord record) {
-        long slots = 1 + (weight(record) * settings.slabRecords() - 1) / maxBatchBytes();
-        return (int) Math.min(slots, settings.slabRecords());
-    }
-
-    /**
      * Returns whether a cursor has room for three such batches: one that it checkpoints, one that it delivers and one
      * that it reads.
      */

@@ -13,21 +13,9 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /** Reports saturated, failing and hanging queue instances to the log and the listener. */
-final class InstanceProblemReporter {
+record InstanceProblemReporter(String queue, int partition, FanoutListener listener, WarningThrottle warnings) {
 
     private static final SanitizingLogger LOG = SanitizingLogger.of(QueueDelivery.class);
-
-    private final String queue;
-    private final int partition;
-    private final FanoutListener listener;
-    private final WarningThrottle warnings;
-
-    InstanceProblemReporter(String queue, int partition, FanoutListener listener, WarningThrottle warnings) {
-        this.warnings = warnings;
-        this.queue = queue;
-        this.partition = partition;
-        this.listener = listener;
-    }
 
     /** Reports the failures and the lagging instances of a committed plan. */
     void report(EnqueuePlan enqueuePlan, IndexedInstanceCache instanceCache) {

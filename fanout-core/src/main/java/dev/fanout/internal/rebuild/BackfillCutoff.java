@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.rebuild;
 
+import dev.fanout.internal.rebuild.PartitionBackfill.BackfillTarget;
 import dev.fanout.internal.store.Cursors;
 import dev.fanout.internal.store.Cursors.Gate;
 import dev.fanout.internal.store.History;
@@ -8,6 +9,7 @@ import dev.fanout.internal.store.History.Ahead;
 import dev.fanout.internal.store.Layout.Attachment;
 import dev.fanout.internal.store.LogRecord;
 import dev.fanout.internal.store.RebuildRecords;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.internal.store.StreamPartition;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -51,26 +53,14 @@ final class BackfillCutoff {
      */
     record UpstreamChild(Attachment attachment, List<StreamPartition> partitions) {}
 
-    /**
-     * Creates an empty cutoff.
-     *
-     * @param upstream the upstream children, from the root down
-     * @param partition the partition being backfilled
-     * @param child the attachment whose gates record what the child has received
-     */
-    BackfillCutoff(
-            History history,
-            RebuildRecords rebuilds,
-            Cursors<?> cursors,
-            List<UpstreamChild> upstream,
-            StreamPartition partition,
-            Attachment child) {
-        this.history = history;
-        this.rebuilds = rebuilds;
-        this.cursors = cursors;
-        this.upstream = upstream;
-        this.partition = partition;
-        this.child = child;
+    /** Creates an empty cutoff. */
+    BackfillCutoff(Storage<?> store, BackfillTarget target) {
+        this.history = store.history();
+        this.rebuilds = store.rebuilds();
+        this.cursors = store.cursors();
+        this.upstream = target.upstream();
+        this.partition = target.partition();
+        this.child = target.serving();
     }
 
     /** Restarts from the position of the child's cursor. */

@@ -12,9 +12,7 @@ import dev.fanout.internal.log.CursorStoreAccess;
 import dev.fanout.internal.log.LogCache;
 import dev.fanout.internal.runtime.LeaseGuard;
 import dev.fanout.internal.runtime.NextStep;
-import dev.fanout.internal.runtime.Worker;
 import dev.fanout.internal.runtime.WorkerHandle;
-import dev.fanout.internal.store.Erasures;
 import dev.fanout.internal.store.FencedException;
 import dev.fanout.internal.store.Layout.Attachment;
 import dev.fanout.internal.store.Layout.PartitionSet;
@@ -57,7 +55,7 @@ public final class PartitionBackfill<T> {
     private final CompactionCheck compactionCheck;
     private final LogCache logCache;
     private final CursorWorker worker;
-    private final Erasures erasureEvidence;
+
     private final AtomicLong erasures;
     private final Storage<T> store;
     private long seenErasures;
@@ -99,7 +97,7 @@ public final class PartitionBackfill<T> {
             ChildRuntime<T> childRuntime,
             CursorContext cursorContext,
             WorkerHandle handle) {
-        this.erasureEvidence = store.erasures();
+
         this.store = store;
         this.expectsOrder = ordered != null && childRuntime.entityOrder().get().joins(false);
         this.erasures = cursorContext.erasures();
@@ -114,14 +112,7 @@ public final class PartitionBackfill<T> {
         var evidence = new BackfillEvidence(
                 store, backfillTarget, cursorContext.settings().undecidedFor());
         this.reader = new ResumableHistoryLogAdapter(
-                store.history(),
-                rebuilds,
-                ordered,
-                backfillTarget,
-                backfillCutoff(backfillTarget, store),
-                compactionCheck,
-                evidence,
-                cursorContext.memoryBudget());
+                store, ordered, backfillTarget, compactionCheck, evidence, cursorContext.memoryBudget());
         this.cursors = new BackfillCheckpointAdapter<>(store.cursors(), reader, compactionCheck);
         this.logCache = new LogCache(cursorContext.settings());
         this.worker = new PartitionDelivery<>(
@@ -144,30 +135,10 @@ public final class PartitionBackfill<T> {
                         reader::isInOrder);
     }
 
-    private static BackfillCutoff backfillCutoff(BackfillTarget backfillTarget, Storage<?> store) {
-        return new BackfillCutoff(
-                store.history(),
-                store.rebuilds(),
-                store.cursors(),
-                backfillTarget.upstream(),
-                backfillTarget.partition(),
-                backfillTarget.serving());
-    }
-
     private static Settings withFastRetries(Settings settings) {
         Duration backoff = settings.retryBackoff();
         return settings.attempts(Math.min(ATTEMPTS, settings.attempts()))
                 .retryBackoff(backoff.compareTo(BACKOFF) < 0 ? backoff : BACKOFF);
-    }
-
-    /** Creates the cursor of a generation that is backfilled but not serving yet. */
-    public static <T> Worker shadowCursor(
-            BackfillTarget backfillTarget,
-            Storage<T> store,
-            ChildRuntime<T> childRuntime,
-            CursorContext cursorContext,
-            WorkerHandle handle) {
-        return ShadowCursorWorker.of(backfillTarget, store, childRuntime, cursorContext, handle);
     }
 
     /** Returns whether the backfill is complete and stored as such. */
@@ -189,7 +160,7 @@ public final class PartitionBackfill<T> {
         }
         long knownErasures = erasures.get();
         if (knownErasures != seenErasures) {
-            reader.replaceErased(erasureEvidence, store.log());
+            reader.replaceErased(store.erasures(), store.log());
             seenErasures = knownErasures;
         }
 

@@ -14,15 +14,9 @@ import dev.fanout.internal.store.RebuildRequests.Request;
  * Executes the pending rebuild requests for the children that this node declares. Runs only when a survey shows one.
  * Several nodes may try at once; the store accepts the first answer and rolls back the others.
  */
-public final class RebuildRequestWorker implements Worker {
+public record RebuildRequestWorker(RebuildPlanner<?> planner) implements Worker {
 
     private static final SanitizingLogger LOG = SanitizingLogger.of(RebuildRequestWorker.class);
-
-    private final RebuildPlanner<?> planner;
-
-    public RebuildRequestWorker(RebuildPlanner<?> planner) {
-        this.planner = planner;
-    }
 
     @Override
     public NextStep step() {

@@ -16,6 +16,7 @@ import dev.fanout.internal.store.LogRecord;
 import dev.fanout.internal.store.OrderedHistory;
 import dev.fanout.internal.store.RebuildRecords;
 import dev.fanout.internal.store.RebuildRecords.Place;
+import dev.fanout.internal.store.Storage;
 import dev.fanout.internal.store.StreamPartition;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -47,7 +48,9 @@ final class ResumableHistoryLogAdapter implements RecordSource {
     private final int partition;
     private final BackfillTarget target;
     private final @Nullable OrderedHistory ordered;
+    /** Identifies the events that are left to the child's cursor. */
     private final BackfillCutoff backfillCutoff;
+
     private final CompactionCheck compactionCheck;
     private final BackfillEvidence evidence;
     private final MemoryBudget memory;
@@ -72,26 +75,23 @@ final class ResumableHistoryLogAdapter implements RecordSource {
      * Creates a reader.
      *
      * @param ordered null to replay entity by entity
-     * @param backfillCutoff identifies the events that are left to the child's cursor
      */
     ResumableHistoryLogAdapter(
-            History history,
-            RebuildRecords rebuilds,
+            Storage<?> store,
             @Nullable OrderedHistory ordered,
             BackfillTarget target,
-            BackfillCutoff backfillCutoff,
             CompactionCheck compactionCheck,
             BackfillEvidence evidence,
             MemoryBudget memory) {
         this.evidence = evidence;
         this.memory = memory;
-        this.history = history;
-        this.rebuilds = rebuilds;
+        this.history = store.history();
+        this.rebuilds = store.rebuilds();
         this.ordered = ordered;
         this.target = target;
         this.rebuild = target.rebuild();
         this.partition = target.partition().partition();
-        this.backfillCutoff = backfillCutoff;
+        this.backfillCutoff = new BackfillCutoff(store, target);
         this.compactionCheck = compactionCheck;
     }
 

@@ -46,6 +46,7 @@ final class ShadowCursorWorker implements Worker {
         this.logCache = logCache;
     }
 
+    /** Creates the cursor of a generation that is backfilled but not serving yet. */
     static <T> Worker of(
             PartitionBackfill.BackfillTarget backfillTarget,
             Storage<T> store,

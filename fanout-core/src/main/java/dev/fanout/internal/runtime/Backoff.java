@@ -8,17 +8,7 @@ import java.time.Duration;
  * Exponential backoff with jitter. Each delay is reduced by a random amount of up to half, so that nodes do not retry
  * in step.
  */
-public final class Backoff {
-
-    private final Platform platform;
-    private final Duration initialDelay;
-    private final Duration maxDelay;
-
-    public Backoff(Platform platform, Duration initialDelay, Duration maxDelay) {
-        this.platform = platform;
-        this.initialDelay = initialDelay;
-        this.maxDelay = maxDelay;
-    }
+public record Backoff(Platform platform, Duration initialDelay, Duration maxDelay) {
 
     /** Returns the delay after a number of consecutive failures, which must be at least 1. */
     public Duration delay(int failures) {

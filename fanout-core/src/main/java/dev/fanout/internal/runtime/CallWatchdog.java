@@ -137,11 +137,16 @@ public final class CallWatchdog implements AutoCloseable {
      * filter may have swallowed a failure. Accepting {@code false} would then silently lose the event.
      */
     public boolean test(Predicate<Event> function, Event event) {
-        boolean passes = call(event, () -> function.test(event));
+        return callToEnd(event, () -> function.test(event));
+    }
+
+    /** Like {@link #call}, but also fails if the code returns after the interrupt, because its result may be partial. */
+    public <R, X extends Exception> R callToEnd(@Nullable Event event, Code<R, X> code) throws X {
+        R result = call(event, code);
         if (interrupted || gaveUp) {
             throw timeoutException(null);
         }
-        return passes;
+        return result;
     }
 
     /** Creates the exception for a call that was interrupted. */

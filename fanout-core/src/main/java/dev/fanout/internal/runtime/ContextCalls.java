@@ -5,6 +5,7 @@ import dev.fanout.DeliveryContext;
 import dev.fanout.internal.call.HandlerEntry;
 import java.util.Objects;
 import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
 
 /** Runs code inside a {@link DeliveryContext}. */
 public final class ContextCalls {
@@ -21,6 +22,11 @@ public final class ContextCalls {
         return tenant.equals(DOCUMENT_CHANGES_TENANT)
                 ? () -> {}
                 : HandlerEntry.before(() -> requireOpened(context.open(tenant)));
+    }
+
+    /** Runs code in a tenant's context, or directly if there is no {@code context}. */
+    public static <R> R callFor(@Nullable DeliveryContext context, String tenant, Callable<R> code) throws Exception {
+        return context == null ? code.call() : callAndClose(open(context, tenant), code);
     }
 
     /** Runs the code and closes the context. A failure to close must not repeat work that has been committed. */

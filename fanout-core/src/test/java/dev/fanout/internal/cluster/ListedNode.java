@@ -132,8 +132,8 @@ final class ListedNode implements Reconciler.Jobs, FanoutListener {
 
     static Map<String, Job> jobs(Map<String, String> children) {
         Map<String, Job> jobs = new HashMap<>();
-        children.forEach(
-                (resource, child) -> jobs.put(resource, new Job(child.isEmpty() ? Set.of() : Set.of(child), "first")));
+        children.forEach((resource, child) ->
+                jobs.put(resource, new Job(child.isEmpty() ? Set.of() : Set.of(child), Set.of(), "first", Set.of())));
         return jobs;
     }
 

@@ -30,7 +30,7 @@ class ReconciledAttachmentsTest {
             alone.reconciler.lost(before);
         };
         alone.reconcile();
-        alone.all = Map.of("child/search/0", new Job(Set.of("search"), "second"));
+        alone.all = Map.of("child/search/0", new Job(Set.of("search"), Set.of(), "second", Set.of()));
         platform.pass(Duration.ofSeconds(2));
 
         assertThat(alone.events).first().isEqualTo("released child/search/0");
@@ -59,7 +59,7 @@ class ReconciledAttachmentsTest {
         alone.blocked = true;
         alone.signalAll();
         leases.raise("child/search/0");
-        alone.all = Map.of("child/search/0", new Job(Set.of("search"), "second"));
+        alone.all = Map.of("child/search/0", new Job(Set.of("search"), Set.of(), "second", Set.of()));
         platform.pass(Duration.ofSeconds(5));
         long old = alone.running.get("child/search/0").token();
 

@@ -3,7 +3,6 @@ package dev.fanout.postgres.tests.statements;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.fanout.internal.bridge.ChildBackfills;
 import dev.fanout.internal.store.AttachmentEpochs;
 import dev.fanout.internal.store.AttachmentKeys;
 import dev.fanout.internal.store.AttachmentKeys.Notes;
@@ -42,7 +41,7 @@ class StoredFormatsTest {
         assertThat(AttachmentEpochs.withGaps(ID + AttachmentEpochs.fingerprint(-2)))
                 .isEqualTo("0123456789abcdef-fffffffe-gaps");
         assertThat(AttachmentEpochs.withoutAwaiting("awaiting-" + ID)).isEqualTo(ID);
-        assertThat(List.of(Inclusions.AWAITING, ChildBackfills.EPOCH_PREFIX, Inclusions.BACKFILLED, DeliveryGaps.MARK))
+        assertThat(List.of(Inclusions.AWAITING, AttachmentEpochs.BACKFILL, Inclusions.BACKFILLED, DeliveryGaps.MARK))
                 .containsExactly("awaiting-", "backfill-", "backfill-history-", "-gaps");
     }
 
