@@ -41,7 +41,6 @@ final class ChildMeters {
             .toList();
 
     private final MeterGroup group;
-
     private final Map<DeliveryOutcome, Counter> deliveries;
     private final Counter fallbacks;
     private final Timer latency;

@@ -243,12 +243,10 @@ final class EngineMeters {
     }
 
     private double problems(Status.Severity severity) {
-
         return (double) Collections.frequency(reported, severity);
     }
 
     private double worstSeverity() {
-
         return diagnosed.stream()
                 .mapToInt(problem -> switch (problem.severity()) {
                     case ADVICE -> 0;
@@ -261,13 +259,11 @@ final class EngineMeters {
 
     /** Only the child's own name has the warning, so that a rebuild's {@code search@2} raises no second alert. */
     private double orderBroken(String child) {
-
         return orderBroken.contains(child) ? 1 : 0;
     }
 
     /** A new generation such as {@code search@2} has the limits of its child. */
     private double throttled(String child) {
-
         return throttled.contains(child.replaceFirst("@.*", "")) ? 1 : 0;
     }
 }

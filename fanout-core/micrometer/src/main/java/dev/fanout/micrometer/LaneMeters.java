@@ -13,7 +13,6 @@ import org.jspecify.annotations.Nullable;
 final class LaneMeters {
 
     private final MeterGroup group;
-
     private final Map<WakeSource, Counter> published;
 
     private volatile Status.@Nullable Lag lag;

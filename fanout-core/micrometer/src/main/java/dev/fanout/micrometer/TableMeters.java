@@ -20,7 +20,6 @@ final class TableMeters {
 
     private final Supplier<List<TableSize>> source;
     private final MeterGroup parent;
-
     private final Map<String, MeterGroup> groups = new HashMap<>();
     private volatile Map<String, TableSize> sizes = Map.of();
     private long refreshes;

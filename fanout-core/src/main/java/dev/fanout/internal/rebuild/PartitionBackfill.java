@@ -55,7 +55,6 @@ public final class PartitionBackfill<T> {
     private final CompactionCheck compactionCheck;
     private final LogCache logCache;
     private final CursorWorker worker;
-
     private final AtomicLong erasures;
     private final Storage<T> store;
     private long seenErasures;
@@ -97,7 +96,6 @@ public final class PartitionBackfill<T> {
             ChildRuntime<T> childRuntime,
             CursorContext cursorContext,
             WorkerHandle handle) {
-
         this.store = store;
         this.expectsOrder = ordered != null && childRuntime.entityOrder().get().joins(false);
         this.erasures = cursorContext.erasures();

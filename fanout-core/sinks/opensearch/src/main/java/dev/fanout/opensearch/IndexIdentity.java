@@ -110,7 +110,6 @@ final class IndexIdentity {
 
     /** The mapping's {@code _meta}, which may also hold the user's entries. */
     private record Meta(JsonObject all) {
-
         int timesEmptied() {
             return object(all, METADATA).getInt("emptied", 0);
         }
@@ -151,7 +150,6 @@ final class IndexIdentity {
     private int findIds(List<String> sample, List<String> live) throws InterruptedException {
         int missing = 0;
         for (JsonObject document : get(sample)) {
-
             if (!document.getBoolean("found", false)) {
                 missing++;
             } else if (!new StoredDocument(document).isTombstone()) {
