@@ -41,7 +41,8 @@ public interface Children<T> {
      * @param delay the delivery delay
      * @param known whether this process can run the child
      * @param needsRebuild whether, since the child was attached, retention removed records before it read them, or a
-     *     database restore may have left lost events in its store; also true during a rebuild in place
+     *     database restore may have left lost events in its store; also true during a rebuild in place. It ends with
+     *     a finished rebuild, a reattachment, proof that a switchover lost nothing, or a confirmed database upgrade
      * @param generation the {@linkplain Generations generation} of its store that the child writes to, initially 0. A
      *     generation that is being backfilled is listed separately as {@code <name>@<generation>}
      * @param historyFrom the time before which events were pruned, if a rebuild of this child would need them

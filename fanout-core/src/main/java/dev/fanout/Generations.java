@@ -14,6 +14,11 @@ import java.util.Optional;
  * <p>These methods are never called in a delivery's transaction, so a transactional projection must use its own
  * connections here.
  *
+ * <p>Several nodes may call these methods at once. A transactional projection can switch under load only if the store
+ * allows at least two transactional deliveries. Events that the old generation applied ahead of its cursor, or during
+ * the switch, arrive afterwards as replays. If a rebuild is cancelled when no node implements this interface, a warning
+ * names the generation to drop by hand.
+ *
  * @param <P> the projection type: {@code Projection} or {@code TransactionalProjection<T>}, as the child is declared
  */
 public interface Generations<P> {
@@ -33,6 +38,8 @@ public interface Generations<P> {
      * Switches readers to a generation, for example by moving an alias or a reference. Each node that runs the child
      * calls this after a switch and after each start, before delivering to the generation as the active one. It is
      * called once more before the old generation is dropped, and the drop waits until it succeeds.
+     *
+     * <p>A paused node can make a late call, so refuse a generation below the active one.
      *
      * @param generation the generation's number, from 1
      * @throws Exception on failure; the call is retried and the child waits

@@ -11,6 +11,11 @@ import java.util.function.Consumer;
  * its stream and the filters on its delivery path. A child with one call at a time, on one partition or partitioned by
  * tenant, receives them in append order, unless it is self-gated or gets only latest events. Any other child receives
  * them entity by entity in version order.
+ * With a {@link DeliveryContext}, only a child that joins entities keeps the order across tenants.
+ *
+ * <p>A rebuild continues by entity, and says so in {@link Rebuild#cause()}, if a node with a higher concurrency ran part
+ * of it, or if a reattached upstream stream is repeating events. Rebuild again when that has ended. It always does so
+ * while the history has events that were appended while the database's sequences were behind.
  *
  * <p>The state of a rebuild is stored in the database. Each node that runs the child rebuilds the partitions that it
  * owns, and if a node dies, another resumes from its checkpoint. Appends continue during a rebuild, and a partition

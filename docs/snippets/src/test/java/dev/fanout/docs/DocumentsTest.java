@@ -28,7 +28,6 @@ class DocumentsTest {
             "changing-streams.md",
             "let-urgent-events-pass.md",
             "publish-from-webflux.md",
-            "rebuild.md",
             "run-a-long-job.md",
             "run-every-night.md");
 
