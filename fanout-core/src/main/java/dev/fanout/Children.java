@@ -128,6 +128,10 @@ public interface Children<T> {
      * <p>The former name stays reserved, so that a process that still declares it does not attach a second child.
      * {@link #detach} with the former name releases it.
      *
+     * <p>In processes with the former name, {@code awaitApplied} and a queue's {@code register}, {@code remove}, {@code
+     * instances} and {@code consume} follow the rename. Other calls need the new name, and a consumer that was already
+     * running may go idle. Stored problems show under the new name.
+     *
      * @param child the child's current name
      * @param newName its new name; a detached child of that name is replaced
      * @return false if the child was already renamed to this name

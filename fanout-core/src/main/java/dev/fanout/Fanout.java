@@ -693,6 +693,10 @@ public final class Fanout<T> implements AutoCloseable {
      *   <li>Once a queue has moved, a new instance cannot start before the repartition. {@code fromBeginning()} is
      *       refused until the old records have outlived the stream's retention, so use {@code since(..)} with the time
      *       that the error names.
+     *   <li>A child stream keeps its own number of partitions. Tenant sequence numbers continue, and the stream can be
+     *       repartitioned again before every child has moved.
+     *   <li>The status, the metrics and the SQL views keep listing the old partitions. While a child fails in an old
+     *       one, that is {@code STUCK}, and the new ones show {@code BURST}.
      *   <li>A stream can use 4,096 partition numbers in total.
      * </ul>
      *

@@ -12,6 +12,9 @@ import java.util.function.Consumer;
  * <p>Each setter returns a copy. It throws {@link IllegalArgumentException} if a duration or size is not positive, a
  * duration is over a year, or the lease is shorter than three heartbeat intervals. A setter with another range says
  * so.
+ *
+ * <p>Nodes may have different settings, even different lease lengths. A relay appears {@code STUCK} to nodes whose
+ * {@link #heartbeatInterval()} is shorter by more than {@link LagLimits#late()}.
  */
 public final class Settings implements Cloneable {
 
