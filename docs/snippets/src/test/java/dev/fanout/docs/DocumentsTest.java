@@ -24,7 +24,6 @@ class DocumentsTest {
 
     /** Remove a page from this list when it loses that section, and add none. */
     private static final List<String> PAGES_WITH_A_LIST_OF_EXCEPTIONS = List.of(
-            "publish-from-webflux.md",
             "run-a-long-job.md",
             "run-every-night.md");
 
