@@ -23,9 +23,8 @@ class DocumentsTest {
     private static final Pattern LIST_OF_EXCEPTIONS = Pattern.compile("(limits|rare-cases)(-.*)?");
 
     /** Remove a page from this list when it loses that section, and add none. */
-    private static final List<String> PAGES_WITH_A_LIST_OF_EXCEPTIONS = List.of(
-            "run-a-long-job.md",
-            "run-every-night.md");
+    private static final List<String> PAGES_WITH_A_LIST_OF_EXCEPTIONS =
+            List.of("run-a-long-job.md", "run-every-night.md");
 
     @Test
     void every_link_leads_to_a_file_and_a_heading_that_are_there() throws IOException {
