@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.store;
 
+import java.util.concurrent.Executor;
 import dev.fanout.Generations;
 import java.util.List;
 import java.util.Optional;
@@ -57,4 +58,11 @@ public interface ProjectionAdapter {
     default Optional<String> copyRefusal() {
         return Optional.empty();
     }
+
+    /**
+     * Tells each node that declares the projection that a rebuild has replaced its store, before the node delivers to the new one.
+     *
+     * @param background runs the work that may block, such as clearing a cache, because the caller must not wait
+     */
+    default void storeReplaced(Executor background) {}
 }

@@ -90,7 +90,7 @@ public final class ImpliedHistory {
                             + " already have rows, which may count the same events. Nothing was changed."
                             + " If you have renamed the handler, declare renamedFrom with its former name."
                             + " If it takes over from other code, such as an @EventListener, deploy it once without tables, so that it keeps"
-                            + " the rows and receives only new events, and then add tables."
+                            + " the rows and receives only new events, and then add tables. A later rebuild keeps only what the events produce."
                             + " If the stored events produce all the rows, empty the tables with truncate."
                             + " Declare fromHistory only if the handler overwrites rows by their key, or the rows are seeds that no event has produced");
         }

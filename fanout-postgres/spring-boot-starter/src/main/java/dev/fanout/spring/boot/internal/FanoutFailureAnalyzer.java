@@ -19,6 +19,9 @@ import org.springframework.util.StringUtils;
 @Order(Ordered.HIGHEST_PRECEDENCE)
 final class FanoutFailureAnalyzer implements FailureAnalyzer {
 
+    /** Precedes the remedies of a refusal that has several. */
+    private static final String BEFORE_REMEDIES = "Nothing was changed. ";
+
     @Override
     public @Nullable FailureAnalysis analyze(Throwable failure) {
         for (Throwable cause : CauseChain.of(failure)) {
@@ -77,8 +80,9 @@ final class FanoutFailureAnalyzer implements FailureAnalyzer {
                             + properties[1].replaceAll("`( `|$)", "\n"),
                     refused);
         }
-        int end =
-                Stream.of(": ", "; ", ". ").mapToInt(message::lastIndexOf).max().orElse(-1);
+        int end = message.contains(BEFORE_REMEDIES)
+                ? message.indexOf(BEFORE_REMEDIES) + BEFORE_REMEDIES.length() - 2
+                : Stream.of(": ", "; ", ". ").mapToInt(message::lastIndexOf).max().orElse(-1);
         String action = end < 0 || refused.getCause() != null
                 ? "Correct the configuration or the database as described above."
                 : StringUtils.capitalize(message.substring(end + 2));

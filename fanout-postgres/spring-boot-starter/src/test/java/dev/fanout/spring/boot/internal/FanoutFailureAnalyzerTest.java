@@ -17,4 +17,11 @@ class FanoutFailureAnalyzerTest {
         assertThat(new FanoutFailureAnalyzer().analyze(refused).getDescription())
                 .isEqualTo("fanout cannot read a stream: FATAL: starting up. Detail: Not yet consistent. Start again");
     }
+
+    @Test
+    void the_action_has_all_remedies_of_a_refusal() {
+        var refused = new StartRefusedException("the table has rows. Nothing was changed. Rename it. Or empty it");
+
+        assertThat(new FanoutFailureAnalyzer().analyze(refused).getAction()).isEqualTo("Rename it. Or empty it");
+    }
 }

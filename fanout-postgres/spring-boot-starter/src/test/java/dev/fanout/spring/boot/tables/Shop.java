@@ -171,6 +171,10 @@ final class Shop implements AutoCloseable {
         return replicas.get(replicas.size() - 1).getBean(type);
     }
 
+    <B> List<B> beanOfEachReplica(Class<B> type) {
+        return replicas.stream().map(replica -> replica.getBean(type)).toList();
+    }
+
     Fanout<?> fanout() {
         return bean(Fanout.class);
     }

@@ -229,6 +229,24 @@ class TablesCacheTest {
         assertThat(total()).isEqualTo(30);
     }
 
+    /** Of three replicas, at least one runs neither the handler nor its rebuild. */
+    @Test
+    void the_switch_clears_the_caches_of_every_replica() {
+        shop.start(BEANS).sell(3);
+        shop.start(BEANS).start(BEANS);
+        shop.model.price = 10;
+        shop.startBlockedRebuild();
+        List<Totals> replicas = shop.beanOfEachReplica(Totals.class);
+        assertThat(replicas).extracting(totals -> totals.read("all")).containsOnly(3L);
+
+        shop.forceSwitch();
+
+        Shop.eventually()
+                .untilAsserted(() -> assertThat(replicas)
+                        .extracting(totals -> totals.read("all"))
+                        .containsOnly(30L));
+    }
+
     @Test
     void the_switch_clears_the_caches_of_a_bean_that_is_looked_up_and_has_its_own_resolver() {
         shop.start(List.of(Caching.class, Totals.class, TenantTotals.class, Adding.class))

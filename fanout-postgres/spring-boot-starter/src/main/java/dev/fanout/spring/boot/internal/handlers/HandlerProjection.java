@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.spring.boot.internal.handlers;
 
+import java.util.concurrent.Executor;
 import dev.fanout.Event;
 import dev.fanout.Outcome;
 import dev.fanout.Projection;
@@ -106,6 +107,13 @@ sealed class HandlerProjection
     }
 
     @Override
+    public void storeReplaced(Executor background) {
+        if (generations != null) {
+            generations.expireCaches(background);
+        }
+    }
+
+    @Override
     public void reset() throws Exception {
         reset(null);
     }
@@ -161,11 +169,18 @@ sealed class HandlerProjection
 
     @Override
     public Outcome apply(Event event, Connection tx) throws Exception {
+        clearExpiredCaches();
         try {
             return SpringDeliveryInterceptor.flushAfter(event, handle(event, tx));
         } catch (Exception failure) {
             AmbiguousTables.check(failure, first().name(), tables);
             throw failure;
+        }
+    }
+
+    final void clearExpiredCaches() {
+        if (generations != null) {
+            generations.clearExpiredCaches();
         }
     }
 

@@ -59,6 +59,7 @@ final class ListHandlerProjection extends HandlerProjection implements CallGroup
     }
 
     private List<Outcome> handleAll(List<Event> events, @Nullable Connection tx) throws Exception {
+        clearExpiredCaches();
         Target first = target(events.getFirst());
         try {
             first.method()
