@@ -26,12 +26,24 @@ record SwitchAttempts(StoreContext context) {
     private static final Duration MAX_PAUSE = Duration.ofMinutes(1);
     private static final Duration MAX_PAUSE_WITHOUT_CAUSE = Duration.ofSeconds(4);
 
+    private static final int ATTEMPTS_WITHOUT_CAUSE = 8;
+
+    static final String COPIES_BEHIND =
+            "could not catch up while the live tables were locked. If the handler's calls wait for each"
+                    + " other, as in a synchronized method, remove that lock, or wait for a moment without events";
+
     /** A row of {@code list-switch-blockers.sql}. */
     record LockHolder(String description, boolean delivers) {}
 
     /** Returns false unless the rebuild has copies, and has yet to switch. */
     boolean failed(Connection connection, String child, State state, FanoutException failure) throws SQLException {
         if (failure instanceof TableSwitch.Abandoned abandoned) {
+            if (COPIES_BEHIND.equals(failure.getMessage())
+                    && state.switchAttempts() >= ATTEMPTS_WITHOUT_CAUSE
+                    && !state.lacksRows()) {
+                String cause = StoredCauses.WRONG_GENERATION + COPIES_BEHIND;
+                return store(connection, state.no(), Blocker.FAILURE, cause, MAX_PAUSE_WITHOUT_CAUSE);
+            }
             return abandoned.losesRows
                     ? store(connection, state.no(), Blocker.FEWER_ROWS, failure.getMessage(), MAX_PAUSE)
                     : store(connection, state.no(), null, null, MAX_PAUSE_WITHOUT_CAUSE);

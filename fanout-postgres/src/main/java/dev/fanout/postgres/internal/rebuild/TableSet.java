@@ -24,7 +24,7 @@ import java.util.stream.IntStream;
 record TableSet(String schema, List<Table> tables) {
 
     /** A row of {@code describe.sql}. */
-    record Table(String live, String bare, String columns, String digest) {}
+    record Table(String live, String bare, String columns, String digest, String sameKey) {}
 
     /** The number of rows of each table, and of each copy. */
     record Counts(List<Long> live, List<Long> copies) {}
@@ -36,8 +36,12 @@ record TableSet(String schema, List<Table> tables) {
             return new TableSet(
                     schema,
                     call.results()
-                            .all(row ->
-                                    new Table(row.getString(1), row.getString(2), row.getString(3), row.getString(4))));
+                            .all(row -> new Table(
+                                    row.getString(1),
+                                    row.getString(2),
+                                    row.getString(3),
+                                    row.getString(4),
+                                    row.getString(5))));
         }
     }
 
@@ -47,7 +51,24 @@ record TableSet(String schema, List<Table> tables) {
 
     /** Counts in one snapshot. */
     Counts count(Connection connection) throws SQLException {
-        String live = join(table -> "(select count(*) from " + table.live() + ")");
+        return count(connection, _ -> "true");
+    }
+
+    /**
+     * Omits the live rows that the copies get only after the switch: those that a recent transaction has written, unless the copy has
+     * their key. A transaction with a negative age has begun after this one.
+     */
+    Counts countExceptNewRows(Connection connection, int maxAge) throws SQLException {
+        return count(
+                connection,
+                table ->
+                        "pg_catalog.age(live.xmin) not between -1000000 and %d or exists (select from %s copy where %s)"
+                                .formatted(maxAge, copy(table), table.sameKey()));
+    }
+
+    private Counts count(Connection connection, Function<Table, String> liveRows) throws SQLException {
+        String live =
+                join(table -> "(select count(*) from " + table.live() + " live where " + liveRows.apply(table) + ")");
         String copies = join(table -> "(select count(*) from " + copy(table) + ")");
         List<Long> all = numbers(connection, "select array[" + live + ", " + copies + "]");
         return new Counts(all.subList(0, tables.size()), all.subList(tables.size(), all.size()));

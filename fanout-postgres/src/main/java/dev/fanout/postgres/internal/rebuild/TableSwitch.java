@@ -18,7 +18,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import org.jspecify.annotations.Nullable;
 
 /** Locks a handler's tables and replaces their rows, in one attempt to switch. Not thread-safe. */
 final class TableSwitch {
@@ -42,7 +41,10 @@ final class TableSwitch {
     private final Connection connection;
     private final State state;
     private final TableSet set;
-    private @Nullable Progress progress;
+
+    /** Whether a count has shown that only the rows of pending events are missing. */
+    private boolean counted;
+
     private List<Long> deleted = List.of();
     private List<Long> inserted = List.of();
 
@@ -57,9 +59,6 @@ final class TableSwitch {
             this.losesRows = losesRows;
         }
     }
-
-    /** A row of {@code count-ahead.sql}. */
-    private record Progress(long ahead, long replayed) {}
 
     TableSwitch(StoreContext context, Connection connection, State state, TableSet set) {
         this.context = context;
@@ -79,8 +78,6 @@ final class TableSwitch {
     /** Stops the handler's writes, but no plain reader. */
     void lockLiveTables() throws SQLException {
         lockExclusively(set.liveNames());
-        // MUST be read before the copies catch up: they then lack no event that this count omits.
-        progress = readProgress();
     }
 
     /**
@@ -121,9 +118,20 @@ final class TableSwitch {
         return "55P03".equals(failure.getSQLState()) || "40P01".equals(failure.getSQLState());
     }
 
-    /** Counts first if rows may be missing, which costs far less than a replacement that is rolled back. */
+    /**
+     * Counts first if rows may be missing, which costs far less than a replacement that is rolled back. It must also do so if the live
+     * tables are ahead of the copies, because only the rows themselves show which of them those events have added.
+     */
     void deleteLiveRows() throws SQLException {
-        if (state.lacksRows() || mayLoseRows()) {
+        List<Integer> oldestAhead;
+        try (NamedStatement call = context.prepare(connection, "copies/find-oldest-ahead")) {
+            call.set("rebuild", state.no());
+            oldestAhead = call.results().all(row -> row.getInt(1));
+        }
+        if (!oldestAhead.isEmpty()) {
+            refuseLoss(set.countExceptNewRows(connection, oldestAhead.getFirst()));
+            counted = true;
+        } else if (state.lacksRows() || mayLoseRows()) {
             refuseLoss(set.count(connection));
         }
         deleted = set.deleteLiveRows(connection);
@@ -136,32 +144,27 @@ final class TableSwitch {
     }
 
     /** Abandons the attempt if a copy has fewer rows than its table, unless an operator has accepted that. */
-    void refuseLoss(Counts counts) throws SQLException {
+    void refuseLoss(Counts counts) {
         Optional<String> loss = loss(IntStream.range(0, state.tables().size())
                 .mapToObj(at -> new Rebuild.Table(
                         state.tables().get(at),
                         counts.live().get(at),
                         counts.copies().get(at)))
                 .toList());
-        if (loss.isPresent()) {
+        if (loss.isPresent() && !counted) {
             throw new Abandoned(loss.get(), true);
         }
     }
 
     /** Returns whether a copy has fewer rows than its table had at the last two counts. */
-    boolean mayLoseRows() throws SQLException {
+    boolean mayLoseRows() {
         return loss(state.lowerCounts()).isPresent();
     }
 
     /** Returns the cause of a blocked switch if these counts show that it would lose rows. */
-    Optional<String> loss(List<Rebuild.Table> counts) throws SQLException {
-        if (state.acceptsFewerRows() || counts.stream().allMatch(table -> table.copyRows() >= table.liveRows())) {
-            return Optional.empty();
-        }
-        Progress known = progress == null ? readProgress() : progress;
-        progress = known;
+    Optional<String> loss(List<Rebuild.Table> counts) {
         String small = counts.stream()
-                .filter(table -> table.copyRows() + pendingRows(table, known) < table.liveRows())
+                .filter(table -> !state.acceptsFewerRows() && table.copyRows() < table.liveRows())
                 .map(Rebuild.Table::toString)
                 .collect(Collectors.joining("; "));
         return small.isEmpty()
@@ -169,17 +172,5 @@ final class TableSwitch {
                 : Optional.of(
                         "not switching: rows would be lost: " + small
                                 + ". They may be older than the first event, or be written by other code or outside the handler's transaction");
-    }
-
-    /** Estimates the rows of the events that the copies get only after the switch, and of the deletions that only they have applied. */
-    private static long pendingRows(Rebuild.Table table, Progress progress) {
-        return progress.ahead() * Math.max(1, Math.ceilDiv(table.copyRows(), Math.max(1, progress.replayed())));
-    }
-
-    private Progress readProgress() throws SQLException {
-        try (NamedStatement call = context.prepare(connection, "copies/count-ahead")) {
-            call.set("rebuild", state.no());
-            return call.results().one(row -> new Progress(row.getLong(1), row.getLong(2)));
-        }
     }
 }

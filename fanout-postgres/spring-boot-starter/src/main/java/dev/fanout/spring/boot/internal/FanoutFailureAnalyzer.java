@@ -82,7 +82,10 @@ final class FanoutFailureAnalyzer implements FailureAnalyzer {
         }
         int end = message.contains(BEFORE_REMEDIES)
                 ? message.indexOf(BEFORE_REMEDIES) + BEFORE_REMEDIES.length() - 2
-                : Stream.of(": ", "; ", ". ").mapToInt(message::lastIndexOf).max().orElse(-1);
+                : Stream.of(": ", "; ", ". ")
+                        .mapToInt(message::lastIndexOf)
+                        .max()
+                        .orElse(-1);
         String action = end < 0 || refused.getCause() != null
                 ? "Correct the configuration or the database as described above."
                 : StringUtils.capitalize(message.substring(end + 2));

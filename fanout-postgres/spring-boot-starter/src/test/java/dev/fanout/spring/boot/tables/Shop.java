@@ -191,6 +191,14 @@ final class Shop implements AutoCloseable {
                         .forEach(each -> context.publishEvent(new Sold("" + sales.incrementAndGet()))));
     }
 
+    /** Publishes a second event for each of the first sales. */
+    void publishAgain(int count) {
+        var context = replicas.get(replicas.size() - 1);
+        new TransactionTemplate(bean(PlatformTransactionManager.class))
+                .executeWithoutResult(
+                        _ -> IntStream.rangeClosed(1, count).forEach(id -> context.publishEvent(new Sold("" + id))));
+    }
+
     /** Publishes sales, and waits until they are applied. */
     void sell(int count) {
         publish(count);

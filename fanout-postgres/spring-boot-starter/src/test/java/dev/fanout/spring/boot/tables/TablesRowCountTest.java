@@ -5,20 +5,25 @@ import static dev.fanout.spring.boot.tables.Shop.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.fanout.EntityRef;
+import dev.fanout.Event;
 import dev.fanout.Rebuild;
 import dev.fanout.Rebuild.State;
 import dev.fanout.Rebuilds.Option;
 import dev.fanout.Status.Problem;
+import dev.fanout.spring.boot.FanoutHandler;
 import dev.fanout.testkit.Drained;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.dao.TransientDataAccessResourceException;
+import org.springframework.transaction.annotation.Transactional;
 
 /** Tests when a copy with fewer rows than its table holds the switch, and when it only trails the table. */
 @FanoutTest
@@ -146,6 +151,87 @@ class TablesRowCountTest {
         rebuildUnasked(() -> eventually().until(() -> shop.report().state() == State.DONE));
 
         eventually().until(() -> shop.total() == 16);
+    }
+
+    /** The live tables are ahead by more events than there are older rows, but those events add no row. */
+    @Test
+    void updates_behind_a_slow_call_do_not_hide_older_rows() {
+        shop.start(List.of(Overwriting.class)).sell(10);
+        addOlderRows(3);
+
+        duringSlowCall(() -> {
+            shop.publishAgain(10);
+            eventually().until(() -> database.number("select count(*) from sale where cents = 2") == 10);
+            shop.startRebuild();
+            shop.awaitCause("rows would be lost");
+        });
+
+        assertThat(database.number("select count(*) from sale where id like 'older%'"))
+                .isEqualTo(3);
+    }
+
+    @Test
+    void inserts_behind_a_slow_call_switch_unasked() {
+        shop.start(List.of(Overwriting.class)).sell(10);
+
+        duringSlowCall(() -> {
+            shop.sell(10);
+            shop.startRebuild();
+            eventually().until(() -> shop.report().state() != State.FILLING);
+        });
+
+        eventually().until(() -> rows() == 21);
+    }
+
+    /** Keeps the first call for a further sale from returning, so that the cursor stays behind the events that follow. */
+    private void duringSlowCall(Runnable action) {
+        CompletableFuture<Void> entered = new CompletableFuture<>();
+        CompletableFuture<Void> released = new CompletableFuture<>();
+        shop.model.first = _ -> {
+            if (entered.complete(null)) {
+                released.join();
+            }
+        };
+        try {
+            shop.publish(1);
+            eventually().until(entered::isDone);
+            action.run();
+        } finally {
+            released.complete(null);
+        }
+    }
+
+    @Test
+    void a_synchronized_handler_switches_under_steady_traffic() {
+        shop.start(List.of(Synchronized.class)).sell(10);
+
+        rebuildUnasked(() -> shop.sell(1));
+
+        assertThat(rows()).isEqualTo(shop.sales());
+    }
+
+    static class Synchronized {
+        @Autowired
+        Shop.Model model;
+
+        @Transactional
+        @FanoutHandler(value = "revenue", tables = "sale, revenue")
+        public synchronized void on(Shop.Sold sale, Event event) {
+            model.apply(event);
+        }
+    }
+
+    static class Overwriting {
+        @Autowired
+        Shop.Model model;
+
+        @Transactional
+        @FanoutHandler(value = "revenue", tables = "sale", concurrency = "8", timeout = "5m")
+        public void on(Shop.Sold sale, Event event) {
+            model.first.accept(event);
+            model.jdbc.update(
+                    "insert into sale values (?, 1) on conflict (id) do update set cents = sale.cents + 1", sale.id());
+        }
     }
 
     private void rebuildUnasked(Runnable traffic) {

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.spring.boot.internal.handlers;
 
-import java.util.concurrent.Executor;
 import dev.fanout.Event;
 import dev.fanout.Outcome;
 import dev.fanout.Projection;
@@ -20,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /** Calls the {@link FanoutHandler} methods with one name. It obtains their beans on first use. Thread-safe. */
