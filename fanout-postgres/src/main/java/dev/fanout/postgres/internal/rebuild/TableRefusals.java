@@ -30,7 +30,7 @@ record TableRefusals(StoreContext context) {
         Optional<String> refusal(Statement statement) throws SQLException;
     }
 
-    /** Adds a check to {@link #ofCopying} that may scan the tables, and so runs only before a rebuild. */
+    /** Adds a check to {@link #ofCopying} that may scan a million rows of each table, so a running rebuild does not repeat it. */
     Optional<String> ofStarting(Connection connection, List<String> tables) throws SQLException {
         Optional<String> refusal = ofCopying(connection, tables);
         if (refusal.isPresent()) {

@@ -89,7 +89,7 @@ final class RateDefinitions {
             if (!properties.appendOnly()
                     && declared.stream().noneMatch(child -> RelaxedNames.matches(name, child))
                     && sinks.stream().noneMatch(all -> all.declares(name))) {
-                throw new StartRefusedException("fanout.rate-limits." + name + " matches no @FanoutProjection and no"
+                throw new StartRefusedException("fanout.rate-limits." + name + " matches no handler and no"
                         + " queue that a @FanoutConsumer declares; use one of " + declared
                         + ", or remove the properties");
             }
