@@ -27,6 +27,8 @@ public enum Applied {
     /**
      * The timeout expired. The event may be applied later. It will never be applied if it was discarded, its record was
      * lost, or a rebuild in place was cancelled before reaching it.
+     *
+     * <p>In Spring Boot, a wait also ends at once with this result if its request would hold the pool's last connections.
      */
     TIMED_OUT
 }

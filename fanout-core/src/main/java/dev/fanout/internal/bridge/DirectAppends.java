@@ -30,8 +30,8 @@ public interface DirectAppends<T> {
      */
     void awaitOpen() throws Exception;
 
-    /** Runs the step of {@link EngineAccess.Declarations#beforeWait}, for a wait of another module. */
-    void beforeWait();
+    /** Returns the step of {@link EngineAccess.Declarations#beforeWait}, for a wait of another module. */
+    WaitHook beforeWait();
 
     /** As {@link Appends#inIndependentTransaction}. Does not wake the local relay. */
     <R> R inIndependentTransaction(Work<T, R> work) throws Exception;

@@ -105,7 +105,7 @@ public final class EngineAccess {
         void declineHistory(String child);
 
         /** Sets a step that runs on the caller's thread at the start of each wait of the API, such as {@code awaitApplied}. */
-        void beforeWait(Runnable step);
+        void beforeWait(WaitHook step);
 
         /** Adds a step that runs when the engine is built, before the declarations are validated. */
         void beforeBuild(Completion completion);

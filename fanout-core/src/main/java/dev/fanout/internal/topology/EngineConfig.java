@@ -16,6 +16,7 @@ import dev.fanout.StreamSpec;
 import dev.fanout.internal.append.FanoutInterceptorChain;
 import dev.fanout.internal.bridge.HandlerDeclarations;
 import dev.fanout.internal.bridge.PeriodicWork;
+import dev.fanout.internal.bridge.WaitHook;
 import dev.fanout.internal.log.MemoryBudget;
 import dev.fanout.internal.runtime.WarningThrottle;
 import dev.fanout.internal.upcast.Upcasters;
@@ -63,7 +64,7 @@ public record EngineConfig<T>(
         Map<String, PeriodicWork> periodicWork,
         Set<String> serialChildren,
         Set<String> impliedHistory,
-        Runnable beforeWait,
+        WaitHook beforeWait,
         HandlerDeclarations handlers) {
 
     /** Copies the collections. */

@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.Function;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
@@ -255,7 +256,7 @@ public final class DocumentStream {
      * @throws StoreUnavailableException if the database is unreachable
      */
     public Applied awaitApplied(String child, Duration timeout) {
-        return waiter(child, timeout).all();
+        return await(child, timeout, ChangeWaiter::all);
     }
 
     /**
@@ -272,7 +273,7 @@ public final class DocumentStream {
      * @throws StoreUnavailableException if the database is unreachable
      */
     public Applied awaitApplied(String child, Object id, Duration timeout) {
-        return waiter(child, timeout).one(id.toString());
+        return await(child, timeout, waiter -> waiter.one(id.toString()));
     }
 
     @Override
@@ -292,10 +293,13 @@ public final class DocumentStream {
                 .findFirst();
     }
 
-    private ChangeWaiter waiter(String child, Duration timeout) {
-        context.engine().beforeWait();
-        return new ChangeWaiter(
-                context, Objects.requireNonNull(child, "child"), Objects.requireNonNull(timeout, "timeout"));
+    /** A refused wait MUST NOT query, because the caller's thread would block on the pool that it helps to exhaust. */
+    private Applied await(String child, Duration timeout, Function<ChangeWaiter, Applied> wait) {
+        Objects.requireNonNull(child, "child");
+        Objects.requireNonNull(timeout, "timeout");
+        return context.engine()
+                .beforeWait()
+                .awaitDelivery(() -> wait.apply(new ChangeWaiter(context, child, timeout)), () -> Applied.TIMED_OUT);
     }
 
     private void request(@Nullable List<String> ids, boolean force) {

@@ -99,8 +99,9 @@ public final class FanoutAutoConfiguration {
 
     @Bean
     @ConditionalOnClass(name = {"org.hibernate.Session", "org.springframework.orm.jpa.EntityManagerHolder"})
-    FanoutCustomizer fanoutIdleSessions() {
-        return builder -> EngineAccess.of(builder).beforeWait(IdleSessions::releaseConnections);
+    FanoutCustomizer fanoutIdleSessions(ConfigurableApplicationContext context) {
+        IdleSessions sessions = new IdleSessions(context);
+        return builder -> EngineAccess.of(builder).beforeWait(sessions);
     }
 
     @Bean

@@ -1,66 +1,149 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.spring.boot.internal.transaction;
 
+import dev.fanout.internal.bridge.WaitHook;
+import dev.fanout.jdbc.internal.SqlFiles;
+import dev.fanout.postgres.internal.jdbc.DirectConnections;
+import dev.fanout.spring.boot.internal.DataSourceSelection;
 import jakarta.persistence.EntityManager;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
+import javax.sql.DataSource;
 import org.hibernate.engine.spi.SessionImplementor;
 import org.hibernate.resource.jdbc.internal.LogicalConnectionManagedImpl;
 import org.hibernate.resource.jdbc.spi.LogicalConnectionImplementor;
+import org.postgresql.core.BaseConnection;
+import org.postgresql.core.TransactionState;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.orm.jpa.EntityManagerHolder;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
+import org.springframework.util.function.SingletonSupplier;
 
 /**
  * Keeps a waiting request from holding a connection that the awaited handler needs. Spring configures Hibernate to hold a session's
  * connection until the session closes, which under open-in-view is the end of the request.
+ *
+ * <p>A connection with session state stays with its request, which would otherwise continue with another request's tenant. The
+ * number of requests that wait with a connection is limited instead.
  */
-public final class IdleSessions {
+public final class IdleSessions implements WaitHook {
 
-    private static final String ADVISORY_LOCKS =
-            "select from pg_locks where pid = pg_backend_pid() and locktype = 'advisory'";
+    private static final Logger LOG = LoggerFactory.getLogger(IdleSessions.class);
+    private static final String HAS_STATE =
+            SqlFiles.read(IdleSessions.class, "/dev/fanout/spring/boot/sql/has-session-state.sql");
 
-    private IdleSessions() {}
+    /** For the relay, the handler and the waits' queries. A pool of fewer than six reserves half of its connections. */
+    private static final int RESERVED_CONNECTIONS = 3;
 
-    /** Returns the idle connections of this thread's sessions to the pool. A session takes another when it needs one. */
-    public static void releaseConnections() {
+    /** Only HikariCP reveals its size. This is the smallest default of the other pools that Spring Boot supports. */
+    private static final int ASSUMED_POOL_SIZE = 8;
+
+    /** Bound during a counted wait, because a wait for a document contains another. */
+    private static final ScopedValue<Boolean> COUNTED = ScopedValue.newInstance();
+
+    private final SingletonSupplier<DataSource> pool;
+    private final AtomicInteger holders = new AtomicInteger();
+    private final AtomicBoolean warned = new AtomicBoolean();
+
+    public IdleSessions(ListableBeanFactory beans) {
+        this.pool = SingletonSupplier.of(
+                () -> DataSourceSelection.isDetermined(beans) ? DataSourceSelection.select(beans) : null);
+    }
+
+    @Override
+    public void run() {
+        var _ = releaseConnections();
+    }
+
+    @Override
+    public <R> R awaitDelivery(Supplier<R> waiting, Supplier<R> refused) {
+        if (COUNTED.isBound() || releaseConnections()) {
+            return waiting.get();
+        }
+        DataSource source = pool.get();
+        int size = source == null
+                ? ASSUMED_POOL_SIZE
+                : DirectConnections.sizeOf(source).orElse(ASSUMED_POOL_SIZE);
+        int limit = Math.max(size / 2, size - RESERVED_CONNECTIONS);
+        if (holders.getAndUpdate(count -> count < limit ? count + 1 : count) >= limit) {
+            if (!warned.getAndSet(true)) {
+                LOG.warn(
+                        "A wait ends early, because {} waiting requests hold connections and the handlers need the rest."
+                                + " Nothing is lost. Under open-in-view, a request keeps its connection if it may have"
+                                + " session state, as with row security. Enlarge the pool. This is logged once.",
+                        limit);
+            }
+            return refused.get();
+        }
+        try {
+            return ScopedValue.where(COUNTED, true).call(waiting::get);
+        } finally {
+            holders.decrementAndGet();
+        }
+    }
+
+    /**
+     * Returns the idle connections of this thread's sessions to the pool. A session takes another when it needs one.
+     *
+     * @return false if a session keeps its connection outside a transaction
+     */
+    private static boolean releaseConnections() {
         // Still true in the callbacks after a commit, when Spring has yet to reset the connection's isolation level.
         if (TransactionSynchronizationManager.isActualTransactionActive()) {
-            return;
+            return true;
         }
+        boolean released = true;
         for (Object resource :
                 TransactionSynchronizationManager.getResourceMap().values()) {
             if (resource instanceof EntityManagerHolder holder) {
-                release(holder.getEntityManager());
+                released &= release(holder.getEntityManager());
             }
         }
+        return released;
     }
 
-    private static void release(EntityManager manager) {
+    private static boolean release(EntityManager manager) {
         if (manager.isOpen() && manager.getDelegate() instanceof SessionImplementor session) {
             LogicalConnectionImplementor connection =
                     session.getJdbcCoordinator().getLogicalConnection();
-            // A session that was given its connection could not take another. An open result is a registered resource.
+            // A session that was given its connection could not take another.
             if (connection instanceof LogicalConnectionManagedImpl
                     && !session.isTransactionInProgress()
-                    && !connection.getResourceRegistry().hasRegisteredResources()
-                    && connection.isPhysicallyConnected()
-                    && !mayHoldLock(connection.getPhysicalConnection())) {
+                    && connection.isPhysicallyConnected()) {
+                // An open result is a registered resource.
+                if (connection.getResourceRegistry().hasRegisteredResources()
+                        || mayHaveState(connection.getPhysicalConnection())) {
+                    return false;
+                }
                 connection.manualDisconnect();
             }
         }
+        return true;
     }
 
-    /** The pool would hand a session's advisory lock to the next borrower. */
-    private static boolean mayHoldLock(Connection connection) {
+    private static boolean mayHaveState(Connection connection) {
         try {
             if (!connection.getMetaData().getDatabaseProductName().equals("PostgreSQL")) {
                 return false;
             }
-            try (PreparedStatement locks = connection.prepareStatement(ADVISORY_LOCKS);
-                    ResultSet rows = locks.executeQuery()) {
-                return rows.next();
+            boolean beginsTransaction = !connection.getAutoCommit()
+                    && connection.isWrapperFor(BaseConnection.class)
+                    && connection.unwrap(BaseConnection.class).getTransactionState() == TransactionState.IDLE;
+            try (PreparedStatement query = connection.prepareStatement(HAS_STATE);
+                    ResultSet row = query.executeQuery()) {
+                return row.next() && row.getBoolean(1);
+            } finally {
+                // The request's next transaction would inherit a snapshot from before the wait.
+                if (beginsTransaction) {
+                    connection.rollback();
+                }
             }
         } catch (SQLException unknown) {
             // The request's own next statement reports a broken connection.
