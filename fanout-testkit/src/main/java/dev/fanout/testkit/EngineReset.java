@@ -98,6 +98,10 @@ final class EngineReset {
                 });
                 return;
             } catch (SQLException failure) {
+                if (MissingGrant.caused(failure)) {
+                    throw new IllegalStateException(
+                            "could not reset fanout: " + MissingGrant.describe(fanout), failure);
+                }
                 if (!LOCK_NOT_AVAILABLE.equals(failure.getSQLState())) {
                     throw failure;
                 }

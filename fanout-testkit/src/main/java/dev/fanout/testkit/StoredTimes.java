@@ -100,7 +100,7 @@ record StoredTimes(Fanout<?> fanout) {
         }
     }
 
-    private static List<String> schemas(Connection tx) throws SQLException {
+    static List<String> schemas(Connection tx) throws SQLException {
         List<String> schemas = new ArrayList<>();
         try (PreparedStatement list = tx.prepareStatement(Sql.named("list-schemas"));
                 ResultSet row = list.executeQuery()) {
@@ -122,7 +122,10 @@ record StoredTimes(Fanout<?> fanout) {
         } catch (RuntimeException failure) {
             throw failure;
         } catch (Exception failure) {
-            throw new IllegalStateException("could not advance the time: " + failure.getMessage(), failure);
+            String reason = failure instanceof SQLException sql && MissingGrant.caused(sql)
+                    ? MissingGrant.describe(fanout)
+                    : failure.getMessage();
+            throw new IllegalStateException("could not advance the time: " + reason, failure);
         }
     }
 }

@@ -19,4 +19,7 @@ WITH setup AS (
     INSERT INTO {{schema}}.incarnation (no, system, timeline, cause)
     SELECT greatest((SELECT max(no) FROM earlier), ?) % 30000 + 1, t.system, t.timeline, 'emptied' FROM {{schema}}.timeline() t
 )
-SELECT setval(pg_get_serial_sequence('{{schema}}.stream', 'no'), max(no)) FROM streams HAVING count(*) > 0
+-- Not setval, which a runner may not call.
+SELECT count(nextval(sequence))
+  FROM pg_get_serial_sequence('{{schema}}.stream', 'no') sequence,
+       generate_series(coalesce(pg_sequence_last_value(sequence::regclass), 0) + 1, (SELECT max(no) FROM streams))
