@@ -99,6 +99,12 @@
       <artifactId>flyway-core</artifactId>
       <optional>true</optional>
     </dependency>
+    <!-- MUST stay optional: its licence, FSL-1.1-ALv2, is not open source, so only an application may bring it. -->
+    <dependency>
+      <groupId>org.liquibase</groupId>
+      <artifactId>liquibase-core</artifactId>
+      <optional>true</optional>
+    </dependency>
     <dependency>
       <groupId>io.micrometer</groupId>
       <artifactId>micrometer-tracing</artifactId>

@@ -102,7 +102,7 @@ public final class FanoutCallback implements Callback {
         Map<String, String> placeholders = context.getConfiguration().getPlaceholders();
         SchemaName name =
                 schema != null ? schema : new SchemaName(placeholders.getOrDefault("fanout_schema", "fanout"));
-        try (HostedMigration migration = new HostedMigration(context.getConnection(), name)) {
+        try (HostedMigration migration = new HostedMigration("Flyway", context.getConnection(), name)) {
             if (event == Event.BEFORE_MIGRATE) {
                 migration.refuseSharedHistory(context.getConfiguration().getTable());
                 migration.migrate(settings, streams);

@@ -11,7 +11,7 @@
  *   <li>Handlers also run with {@code spring.main.lazy-initialization=true}. They run with the context's class loader,
  *       which Spring Boot DevTools replaces at each restart. DevTools itself is not tested.
  *   <li>The engine is built after Flyway, Liquibase and SQL initialization, so your migrations can use fanout's schema only
- *       with {@code fanout.migration=flyway}.
+ *       with {@code fanout.migration=flyway} or {@code liquibase}.
  *   <li>An application with default streams needs the database at its start. A class-data training run ({@code
  *       -Dspring.context.exit=onRefresh}) does not.
  * </ul>

@@ -11,9 +11,9 @@ import org.jspecify.annotations.Nullable;
 public final class MissingPrivilegeErrors {
 
     /** Ends a refusal with the remedy that needs no DBA. */
-    private static final String FLYWAY_REMEDY =
-            ". Alternatively, let the application's Flyway migrate the schema and grant"
-                    + " the privileges: set fanout.migration=flyway in Spring Boot, or add FanoutCallback to Flyway"
+    private static final String TOOL_REMEDY =
+            ". Alternatively, let the application's Flyway or Liquibase migrate the schema and grant"
+                    + " the privileges: set fanout.migration=flyway or liquibase in Spring Boot, or add FanoutCallback to Flyway"
                     + " and move your callbacks out of the package db.callback, where they make Flyway drop all others";
 
     private MissingPrivilegeErrors() {}
@@ -22,9 +22,9 @@ public final class MissingPrivilegeErrors {
         return refused(storeContext, role, missing, null);
     }
 
-    /** Returns a refusal for a missing migration or grant, and adds Flyway as a remedy. */
+    /** Returns a refusal for a missing migration or grant, and adds the migration tools as a remedy. */
     public static StartRefusedException schemaNotPrepared(String message, @Nullable Throwable cause) {
-        return RefusalReason.SCHEMA_NOT_PREPARED.mark(new StartRefusedException(message + FLYWAY_REMEDY, cause));
+        return RefusalReason.SCHEMA_NOT_PREPARED.mark(new StartRefusedException(message + TOOL_REMEDY, cause));
     }
 
     /** Converts an SQL failure to a {@link StartRefusedException}. Returns outages and other failures unchanged. */

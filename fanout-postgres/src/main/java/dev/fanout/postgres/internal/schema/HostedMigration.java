@@ -29,11 +29,14 @@ import org.slf4j.LoggerFactory;
 public final class HostedMigration implements AutoCloseable {
 
     private final Connection connection;
+    private final String tool;
     private final boolean autoCommit;
     private final StoreContext context;
     private final SchemaChecks checks;
 
-    public HostedMigration(Connection connection, SchemaName schema) throws SQLException {
+    /** Takes the tool's name for the refusals. */
+    public HostedMigration(String tool, Connection connection, SchemaName schema) throws SQLException {
+        this.tool = tool;
         this.connection = connection;
         this.autoCommit = connection.getAutoCommit();
         DataSource source = lend(connection);
@@ -60,9 +63,9 @@ public final class HostedMigration implements AutoCloseable {
         if (!owner.isEmpty()) {
             throw new StartRefusedException("the tables of schema "
                     + context.schema().value() + " belong to role "
-                    + owner.getFirst() + ", so Flyway's role " + roleOf(connection)
-                    + " cannot upgrade them: run Flyway as"
-                    + " their owner, or grant the owner's role to Flyway's role");
+                    + owner.getFirst() + ", so " + tool + "'s role " + roleOf(connection)
+                    + " cannot upgrade them: run " + tool
+                    + " as their owner, or grant the owner's role to " + tool + "'s role");
         }
         StoreOpener opener = new StoreOpener(context, MigrationMode.MIGRATE);
         Layout stored;
@@ -73,7 +76,7 @@ public final class HostedMigration implements AutoCloseable {
                 throw e;
             }
             throw new StartRefusedException(
-                    "Flyway's role " + roleOf(connection) + " may not migrate schema "
+                    tool + "'s role " + roleOf(connection) + " may not migrate schema "
                             + context.schema().value()
                             + ": grant it CREATE on the database, or create the schema with that role as its owner",
                     e.getCause() == null ? e : e.getCause());

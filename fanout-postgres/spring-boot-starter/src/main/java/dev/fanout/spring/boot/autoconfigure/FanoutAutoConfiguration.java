@@ -138,7 +138,7 @@ public final class FanoutAutoConfiguration {
         try {
             return builder.build();
         } catch (FanoutException failure) {
-            throw explainRouting(explainFlyway(failure, properties), dataSource);
+            throw explainRouting(explainMigration(failure, properties), dataSource);
         }
     }
 
@@ -150,16 +150,26 @@ public final class FanoutAutoConfiguration {
         return new FanoutLifecycle(fanout, properties, context);
     }
 
-    private static FanoutException explainFlyway(FanoutException failure, FanoutProperties properties) {
-        return properties.migration() == FanoutProperties.Migration.FLYWAY
-                        && RefusalReason.SCHEMA_NOT_PREPARED.matches(failure)
-                ? new StartRefusedException(
+    private static FanoutException explainMigration(FanoutException failure, FanoutProperties properties) {
+        if (!RefusalReason.SCHEMA_NOT_PREPARED.matches(failure)) {
+            return failure;
+        }
+        return switch (properties.migration()) {
+            case MIGRATE, VALIDATE -> failure;
+            case FLYWAY ->
+                new StartRefusedException(
                         "fanout.migration is flyway, but Flyway has not prepared fanout's schema for this role: check that"
                                 + " Flyway is enabled (Spring Boot needs spring-boot-starter-flyway) and connects to fanout's"
                                 + " database. If you configure Flyway or its callbacks yourself, add the bean fanoutFlywayCallback,"
                                 + " and move your callbacks out of the package db.callback, where they make Flyway drop all others",
-                        failure)
-                : failure;
+                        failure);
+            case LIQUIBASE ->
+                new StartRefusedException(
+                        "fanout.migration is liquibase, but Liquibase has not prepared fanout's schema for this role: check"
+                                + " that Liquibase is enabled (Spring Boot needs spring-boot-starter-liquibase) and connects to"
+                                + " fanout's database",
+                        failure);
+        };
     }
 
     /** {@code AbstractRoutingDataSource} throws a plain {@code IllegalStateException}, often behind a proxy. */

@@ -2,7 +2,6 @@
 package dev.fanout.spring.boot.autoconfigure;
 
 import dev.fanout.StartRefusedException;
-import dev.fanout.StreamSpec;
 import dev.fanout.postgres.flyway.FanoutCallback;
 import dev.fanout.spring.boot.internal.AmbiguousValues;
 import dev.fanout.spring.boot.internal.ConditionalOnSwitch;
@@ -60,12 +59,8 @@ public final class FanoutFlywayAutoConfiguration {
         @Lazy
         Callback fanoutFlywayCallback(FanoutProperties properties, ListableBeanFactory beans) {
             beans.getBeanProvider(AmbiguousValues.class).getIfAvailable(); // refuses before Flyway stores the streams
-            List<StreamSpec> streams = properties.streams().entrySet().stream()
-                    .map(stream -> PropertyMapping.stream(stream.getKey(), stream.getValue()))
-                    .filter(stream -> !stream.entityTypes().isEmpty())
-                    .toList();
             return new FanoutCallback(properties.schema(), DataSourceSelection.select(beans))
-                    .streams(PropertyMapping.settings(properties), streams);
+                    .streams(PropertyMapping.settings(properties), PropertyMapping.migratedStreams(properties));
         }
 
         @Bean

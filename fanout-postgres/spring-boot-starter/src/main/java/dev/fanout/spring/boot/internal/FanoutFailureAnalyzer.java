@@ -54,7 +54,7 @@ final class FanoutFailureAnalyzer implements FailureAnalyzer {
                                         .findFirst()
                                         .orElse(""),
                         "Declare the entity type's stream, as in fanout.streams.order.entities=order. If a migration calls"
-                                + " emit, also set fanout.migration=flyway, which stores those streams before your migrations."
+                                + " emit, also set fanout.migration=flyway or liquibase, which stores those streams before your migrations."
                                 + " Streams from annotations or a FanoutCustomizer are stored only after them.",
                         sql);
             case InvalidConfigurationPropertyValueException invalid

@@ -24,7 +24,8 @@ import org.springframework.util.unit.DataSize;
  * @param audits Audits by the name of a projection or of an Audit bean. Any of its properties turns a projection's audit on.
  * @param rateLimits Rate limits by the name of a projection or a queue. They override the attributes of its annotation.
  * @param schema Database schema that holds fanout's tables.
- * @param migration Whether to migrate fanout's schema at startup, only validate it, or let the application's Flyway migrate it.
+ * @param migration Whether to migrate fanout's schema at startup, only validate it, or let the application's Flyway or Liquibase
+ *     migrate it.
  * @param nodeName Name of this node in logs and views. Random by default.
  * @param transactionalDeliveries Maximum number of pool connections that transactional projections use at a time. By default
  *     half of a HikariCP pool, or 4 for another pool.
@@ -114,11 +115,12 @@ public record FanoutProperties(
         AT_COMMIT
     }
 
-    /** The values of {@code fanout.migration}. With {@code FLYWAY}, the store validates what Flyway has migrated. */
+    /** The values of {@code fanout.migration}. With {@code FLYWAY} or {@code LIQUIBASE}, the store only validates the schema. */
     public enum Migration {
         MIGRATE,
         VALIDATE,
-        FLYWAY;
+        FLYWAY,
+        LIQUIBASE;
 
         /** Spring finds this method by its name if a property source holds the store's constant instead of a string. */
         public static Migration of(MigrationMode mode) {

@@ -11,6 +11,7 @@ import dev.fanout.internal.bridge.EngineAccess;
 import dev.fanout.postgres.MigrationMode;
 import dev.fanout.postgres.PostgresStore;
 import java.time.Duration;
+import java.util.List;
 import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.source.InvalidConfigurationPropertyValueException;
@@ -130,7 +131,15 @@ public final class PropertyMapping {
                 .get();
     }
 
-    /** Leaves out {@code including}, because Flyway stores this declaration before the included streams may exist. */
+    /** Returns the streams that are stored before the application's migrations, so that those can call {@code emit}. */
+    public static List<StreamSpec> migratedStreams(FanoutProperties from) {
+        return from.streams().entrySet().stream()
+                .map(stream -> stream(stream.getKey(), stream.getValue()))
+                .filter(stream -> !stream.entityTypes().isEmpty())
+                .toList();
+    }
+
+    /** Leaves out {@code including}, because a migration stores this declaration before the included streams may exist. */
     public static StreamSpec stream(String name, FanoutProperties.Stream from) {
         String key = "streams." + name;
         return new Target<>(StreamSpec.named("unnamed"))

@@ -87,6 +87,17 @@ class HostsTest {
     }
 
     @Test
+    void the_applications_liquibase_can_migrate_fanouts_schema() throws Exception {
+        deliver(
+                LATEST,
+                "starter-liquibase",
+                "--fanout.migration=liquibase",
+                "--spring.liquibase.analytics-enabled=false");
+
+        assertThat(otherTables()).containsExactly("by_liquibase", "databasechangelog", "databasechangeloglock");
+    }
+
+    @Test
     void the_applications_liquibase_runs_alone() throws Exception {
         deliver(LATEST, "starter-liquibase");
 

@@ -9,6 +9,7 @@ import dev.fanout.documents.DocumentStream;
 import dev.fanout.documents.Documents;
 import dev.fanout.spring.boot.FanoutCustomizer;
 import dev.fanout.spring.boot.internal.FanoutProperties;
+import dev.fanout.spring.boot.internal.LiquibaseMigration;
 import dev.fanout.spring.boot.internal.StatusWarnings;
 import dev.fanout.spring.boot.internal.transaction.HibernateTenancy;
 import dev.fanout.spring.boot.internal.transaction.SpringCacheBypass;
@@ -150,11 +151,14 @@ public final class DocumentRegistry implements FanoutCustomizer, SmartInitializi
     /** An append-only process loads no documents, and its role may be unable to read the tables or to install triggers. */
     private void open(DocumentStream stream, Fanout<Connection> engine) {
         try {
-            DataSource owner = properties.migration() == FanoutProperties.Migration.FLYWAY
-                            && ClassUtils.isPresent(
-                                    "org.flywaydb.core.Flyway", getClass().getClassLoader())
-                    ? FlywayRole.dataSource(beans)
-                    : null;
+            DataSource owner = switch (properties.migration()) {
+                case MIGRATE, VALIDATE -> null;
+                case FLYWAY -> isPresent("org.flywaydb.core.Flyway") ? FlywayRole.dataSource(beans) : null;
+                case LIQUIBASE ->
+                    isPresent("liquibase.integration.spring.SpringLiquibase")
+                            ? LiquibaseMigration.dataSource(beans)
+                            : null;
+            };
             if (owner == null) {
                 stream.open(engine);
             } else {
@@ -169,6 +173,10 @@ public final class DocumentRegistry implements FanoutCustomizer, SmartInitializi
                     stream,
                     FanoutException.oneLine(failure.getMessage()));
         }
+    }
+
+    private static boolean isPresent(String className) {
+        return ClassUtils.isPresent(className, DocumentRegistry.class.getClassLoader());
     }
 
     /** A loader that finds no row deletes the document, so a fallback tenant would remove those of all other tenants. */
