@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout;
 
+import java.util.Optional;
+
 /**
  * Sets the application's thread-bound context, such as the current tenant or a security context, around the calls of
  * projections and queue handlers. Register it with {@link FanoutBuilder#deliveryContext}, or as a bean in Spring Boot.
@@ -30,6 +32,25 @@ public interface DeliveryContext {
      * @throws Exception to fail the reset
      */
     AutoCloseable openForReset() throws Exception;
+
+    /**
+     * Returns the tenant of the calling thread, including one that {@link #open} has set. Implementing this method is optional.
+     * If you do, it gives the tenant of each published or scheduled {@code @FanoutEvent} that has no {@code tenant}, and of
+     * {@link Fanout#cancel(Object, String) cancel(key)}. An {@link Append} always keeps the tenant of its {@link EntityRef}.
+     *
+     * <p>First give {@code tenant = "'default'"} to the classes of shared data, and of entity types that are already stored in
+     * the default tenant. Otherwise their next events belong to other entities.
+     *
+     * <p>fanout also calls this method at the start, and ignores that result or exception.
+     *
+     * @return the tenant, or empty if the thread has none, which makes the publication throw
+     * @throws UnsupportedOperationException by default; fanout then uses the default tenant
+     * @since 0.14.0
+     */
+    default Optional<String> currentTenant() {
+        // ContextTenant recognizes this message.
+        throw new UnsupportedOperationException("DeliveryContext.currentTenant() is not implemented");
+    }
 
     /**
      * Returns whether a child needs the context. Exclude a child that handles all tenants alike, such as a sink, to keep

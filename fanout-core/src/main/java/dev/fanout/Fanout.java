@@ -292,7 +292,8 @@ public final class Fanout<T> implements AutoCloseable {
 
     /**
      * Cancels a timer without naming its tenant. On the thread of a projection, consumer or subscriber, that is the tenant of
-     * the delivered event. Elsewhere it is the default tenant. This method never cancels another tenant's timer.
+     * the delivered event. Elsewhere it is the default tenant. If you implement {@link DeliveryContext#currentTenant}, its
+     * result takes precedence, and is required outside a delivery. This method never cancels another tenant's timer.
      *
      * <p>It refuses a list with events of several tenants. If the projection lets that exception pass, the engine repeats the
      * events, and from then on passes it one tenant at a time.

@@ -4,6 +4,7 @@ package dev.fanout.internal.admin;
 import dev.fanout.Append;
 import dev.fanout.EntityRef;
 import dev.fanout.internal.append.AppendPlan;
+import dev.fanout.internal.call.ContextTenant;
 import dev.fanout.internal.call.DeliveryScope;
 import dev.fanout.internal.call.HandlerCall;
 import dev.fanout.internal.call.TimerTenant;
@@ -25,6 +26,7 @@ public record TimerScheduler<T>(Engine<T> engine) {
     public void schedule(T tx, String name, Instant dueAt, Append append, Supplier<AppendPlan> planner) {
         Timers.Key key = new Timers.Key(append.entity().tenant(), name);
         Timers.check(dueAt, append);
+        ContextTenant.checkNotBypassed(engine.engineConfig().deliveryContext());
         if (isIgnored(tx)) {
             return;
         }
@@ -41,6 +43,7 @@ public record TimerScheduler<T>(Engine<T> engine) {
                 ? cancel(tx, EntityRef.DEFAULT_TENANT, name)
                 : TimerTenant.cancel(
                         Objects.requireNonNull(name, "key"),
+                        engine.engineConfig().deliveryContext(),
                         tenant -> cancel(tx, tenant, name),
                         inDefaultTenant -> timers().exists(tx, name, inDefaultTenant));
     }
@@ -48,6 +51,7 @@ public record TimerScheduler<T>(Engine<T> engine) {
     /** Deletes a timer, and returns whether it existed. */
     public boolean cancel(T tx, String tenant, String name) {
         Timers.Key key = new Timers.Key(tenant, name);
+        ContextTenant.checkNotBypassed(engine.engineConfig().deliveryContext());
         return !isIgnored(tx) && timers().cancel(tx, key);
     }
 

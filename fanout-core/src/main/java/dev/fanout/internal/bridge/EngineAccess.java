@@ -3,6 +3,7 @@ package dev.fanout.internal.bridge;
 
 import dev.fanout.ChildSpec;
 import dev.fanout.Children;
+import dev.fanout.DeliveryContext;
 import dev.fanout.Event;
 import dev.fanout.Fanout;
 import dev.fanout.FanoutBuilder;
@@ -84,6 +85,9 @@ public final class EngineAccess {
 
         /** As {@link Queue#declareForAllTenants}, but leaves each instance that was declared or registered for its own tenant. */
         void declareForRemainingTenants(String queue, InstanceSpec instance);
+
+        /** Returns the context that the builder was given. */
+        Optional<DeliveryContext> deliveryContext();
 
         /** Returns the store's copies of tables. Throws if the store is not open yet, or is not PostgreSQL. */
         TableCopies tableCopies();

@@ -2,10 +2,12 @@
 package dev.fanout.internal.call;
 
 import dev.fanout.AppendRefusedException;
+import dev.fanout.DeliveryContext;
 import dev.fanout.EntityRef;
 import dev.fanout.FanoutException;
 import java.util.List;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /** Selects the tenant in which {@code cancel(key)} looks for a timer. */
 public final class TimerTenant {
@@ -29,23 +31,32 @@ public final class TimerTenant {
     }
 
     /**
-     * Cancels a timer in that tenant, and returns whether it existed.
+     * Cancels a timer in the context's current tenant, or else in that of {@link #of}, and returns whether it existed.
      *
      * @param cancelIn cancels the timer in a tenant
      * @param exists receives true to look for the key in the default tenant, and false for all others
      * @throws AppendRefusedException if the caller may mean the timer of another tenant
      */
-    public static boolean cancel(String key, Predicate<String> cancelIn, Predicate<Boolean> exists) {
-        String tenant = of(key);
+    public static boolean cancel(
+            String key, @Nullable DeliveryContext context, Predicate<String> cancelIn, Predicate<Boolean> exists) {
+        String timer = "timer '" + FanoutException.oneLine(key) + "' is not cancelled, because ";
+        String current = null;
+        if (context != null && ContextTenant.isImplemented(context)) {
+            current = context.currentTenant().orElse(null);
+            if (current == null && HandlerCall.tenants().isEmpty()) {
+                throw new AppendRefusedException(timer + "DeliveryContext.currentTenant() is empty" + REMEDY);
+            }
+        }
+        String tenant = current != null ? current : of(key);
         if (cancelIn.test(tenant)) {
             return true;
         }
-        String timer = "timer '" + FanoutException.oneLine(key) + "' is not cancelled, because ";
         if (!tenant.equals(EntityRef.DEFAULT_TENANT) && exists.test(true)) {
-            throw new AppendRefusedException(timer + "the default tenant has it, and not the event's tenant '"
+            throw new AppendRefusedException(timer + "the default tenant has it, and not the "
+                    + (current != null ? "current" : "event's") + " tenant '"
                     + FanoutException.oneLine(tenant) + "'" + REMEDY);
         }
-        if (HandlerCall.tenants().isEmpty() && exists.test(false)) {
+        if (current == null && HandlerCall.tenants().isEmpty() && exists.test(false)) {
             throw new AppendRefusedException(timer + "another tenant has it, and not the default tenant" + REMEDY);
         }
         return false;

@@ -4,9 +4,11 @@ package dev.fanout.spring.boot;
 import dev.fanout.Append;
 import dev.fanout.Appended;
 import dev.fanout.EntityRef;
+import dev.fanout.internal.call.ContextTenant;
 import dev.fanout.internal.call.HandlerCall;
 import dev.fanout.internal.call.TimerTenant;
 import dev.fanout.spring.boot.internal.append.EventMapping;
+import dev.fanout.spring.boot.internal.append.EventTenants;
 import java.time.Instant;
 import java.util.List;
 
@@ -96,8 +98,11 @@ public interface EventAppender {
 
     /**
      * Schedules an object whose class has {@link FanoutEvent}, and replaces the tenant's timer with the same key. The
-     * annotation gives the event type, the entity and the tenant. The call always needs a transaction, and no Spring listener
-     * receives the object.
+     * annotation gives the event type, the entity and the tenant, as for a published event. The call always needs a transaction,
+     * and no Spring listener receives the object.
+     *
+     * <p>If you implement {@link dev.fanout.DeliveryContext#currentTenant}, an appender of your own must override this method and
+     * {@link #cancel(String)}, whose default implementations cannot reach the context.
      *
      * @param key identifies the timer within the event's tenant; 1 to 600 characters
      * @param dueAt when to append
@@ -106,19 +111,28 @@ public interface EventAppender {
      * @since 0.11.0
      */
     default void schedule(String key, Instant dueAt, Object event) {
-        schedule(key, dueAt, event instanceof Append append ? append : EventMapping.appendOf(event));
+        Append append = EventMapping.appendOf(event, new EventTenants());
+        if (!EventMapping.lacksTenant(event)) {
+            schedule(key, dueAt, append);
+            return;
+        }
+        ContextTenant.withoutContext("schedule(String, Instant, Object)", () -> {
+            schedule(key, dueAt, append);
+            return key;
+        });
     }
 
     /**
-     * Cancels a timer of the delivered event's tenant in a handler, consumer or subscriber, and elsewhere one of the default
-     * tenant. See {@link dev.fanout.Fanout#cancel(Object, String)}.
+     * Cancels a timer of the {@linkplain dev.fanout.DeliveryContext#currentTenant current tenant}. Without that method, it is the
+     * delivered event's tenant in a handler, consumer or subscriber, and elsewhere the default tenant. See {@link dev.fanout.Fanout#cancel(Object, String)}.
      *
      * @param key the timer's key
      * @return whether the timer was still waiting
      * @throws org.springframework.dao.InvalidDataAccessApiUsageException if you must name the tenant
      */
     default boolean cancel(String key) {
-        return cancel(HandlerCall.isReplay() ? EntityRef.DEFAULT_TENANT : TimerTenant.of(key), key);
+        String tenant = HandlerCall.isReplay() ? EntityRef.DEFAULT_TENANT : TimerTenant.of(key);
+        return ContextTenant.withoutContext("cancel(String)", () -> cancel(tenant, key));
     }
 
     /**

@@ -63,7 +63,11 @@ public @interface FanoutEvent {
     String id() default "";
 
     /**
-     * A SpEL expression on the event that yields the tenant. If empty, the entity belongs to the default tenant.
+     * A SpEL expression on the event that yields the tenant, or {@code 'default'} for shared data. If empty, the tenant is {@link
+     * dev.fanout.DeliveryContext#currentTenant} if you implement that, and otherwise the default tenant.
+     *
+     * <p>Without that method, the classes of one entity type that have an {@link #id} must agree on having a tenant. The starter
+     * refuses the start, or the publication of a class outside the application's packages.
      *
      * @return the expression
      */

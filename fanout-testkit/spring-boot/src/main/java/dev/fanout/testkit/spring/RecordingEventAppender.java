@@ -12,6 +12,8 @@ import dev.fanout.Payload;
 import dev.fanout.internal.call.TimerTenant;
 import dev.fanout.internal.store.Timers;
 import dev.fanout.spring.boot.EventAppender;
+import dev.fanout.spring.boot.internal.append.EventMapping;
+import dev.fanout.spring.boot.internal.append.EventTenants;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -21,6 +23,8 @@ import java.util.Objects;
 import java.util.UUID;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.BeanFactory;
+import org.springframework.beans.factory.BeanFactoryAware;
 import org.springframework.dao.InvalidDataAccessApiUsageException;
 import org.springframework.dao.OptimisticLockingFailureException;
 import org.springframework.transaction.support.TransactionSynchronization;
@@ -32,13 +36,14 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  *
  * <p>Like the real appender, it encodes payloads, numbers versions, checks expected and source versions, and honours idempotency
  * keys. Events are visible at once, and removed if their transaction rolls back. It needs no transaction, does not check streams
- * or size limits, and delivers nothing. Thread-safe.
+ * or size limits, and delivers nothing. As a bean, it uses {@link dev.fanout.DeliveryContext#currentTenant}. Thread-safe.
  */
-public final class RecordingEventAppender implements EventAppender {
+public final class RecordingEventAppender implements EventAppender, BeanFactoryAware {
 
     private final Codec codec;
     private final List<Recorded> recorded = new ArrayList<>();
     private final Map<Timers.Key, Instant> timers = new LinkedHashMap<>();
+    private volatile EventTenants tenants = new EventTenants();
 
     private record Recorded(Append append, List<Event> events) {
 
@@ -62,6 +67,11 @@ public final class RecordingEventAppender implements EventAppender {
      */
     public RecordingEventAppender(Codec codec) {
         this.codec = Objects.requireNonNull(codec, "codec");
+    }
+
+    @Override
+    public void setBeanFactory(BeanFactory beans) {
+        tenants = new EventTenants(() -> beans);
     }
 
     @Override
@@ -111,10 +121,16 @@ public final class RecordingEventAppender implements EventAppender {
     }
 
     @Override
+    public void schedule(String key, Instant dueAt, Object event) {
+        schedule(key, dueAt, EventMapping.appendOf(event, tenants));
+    }
+
+    @Override
     public synchronized boolean cancel(String key) {
         try {
             return TimerTenant.cancel(
                     key,
+                    tenants.context().orElse(null),
                     tenant -> cancel(tenant, key),
                     inDefaultTenant -> timers.keySet().stream()
                             .anyMatch(timer -> timer.name().equals(key)

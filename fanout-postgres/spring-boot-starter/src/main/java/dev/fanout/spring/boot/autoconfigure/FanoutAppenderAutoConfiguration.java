@@ -6,6 +6,7 @@ import dev.fanout.Upcaster;
 import dev.fanout.spring.boot.EventAppender;
 import dev.fanout.spring.boot.internal.ConditionalOnSwitch;
 import dev.fanout.spring.boot.internal.DataSourceSelection;
+import dev.fanout.spring.boot.internal.append.EventTenants;
 import dev.fanout.spring.boot.internal.append.PublishedEventListener;
 import dev.fanout.spring.boot.internal.append.TransactionTracker;
 import dev.fanout.spring.boot.internal.append.TransactionalEventAppender;
@@ -48,14 +49,16 @@ public final class FanoutAppenderAutoConfiguration {
 
     @Bean
     @ConditionalOnMissingBean
-    EventAppender fanoutEventAppender(ObjectProvider<Fanout<Connection>> fanout, ListableBeanFactory beans) {
+    EventAppender fanoutEventAppender(
+            ObjectProvider<Fanout<Connection>> fanout, ListableBeanFactory beans, PublishedEventListener listener) {
         return new TransactionalEventAppender(
                 fanout::getObject,
                 DataSourceSelection.select(beans),
                 () -> TransactionManagers.hasJta(beans),
                 () -> TransactionManagers.hasReactive(beans),
                 new UnhandledTimers(
-                        beans.getBeanProvider(HandlerRegistry.class), beans.getBeanProvider(Upcaster.class)));
+                        beans.getBeanProvider(HandlerRegistry.class), beans.getBeanProvider(Upcaster.class)),
+                listener.tenants());
     }
 
     // A child context also publishes to its parent, so a listener in each would append every event twice.
@@ -64,6 +67,9 @@ public final class FanoutAppenderAutoConfiguration {
     @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
     static PublishedEventListener fanoutPublishedEventListener(
             ObjectProvider<EventAppender> appender, ObjectProvider<ListableBeanFactory> beans) {
-        return new PublishedEventListener(appender::getObject, () -> DataSourceSelection.select(beans.getObject()));
+        return new PublishedEventListener(
+                appender::getObject,
+                () -> DataSourceSelection.select(beans.getObject()),
+                new EventTenants(beans::getObject));
     }
 }

@@ -3,8 +3,10 @@ package dev.fanout.spring.boot.autoconfigure;
 
 import dev.fanout.spring.boot.EventAppender;
 import dev.fanout.spring.boot.internal.ConditionalOnSwitch;
+import dev.fanout.spring.boot.internal.append.EventTenants;
 import dev.fanout.spring.boot.internal.append.PublishedEventListener;
 import org.slf4j.LoggerFactory;
+import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
@@ -24,7 +26,8 @@ public final class FanoutDisabledAutoConfiguration {
     @Bean
     @ConditionalOnBean(EventAppender.class)
     @ConditionalOnMissingBean
-    PublishedEventListener fanoutPublishedEventListener(ObjectProvider<EventAppender> appender) {
-        return new PublishedEventListener(appender::getObject, () -> null);
+    PublishedEventListener fanoutPublishedEventListener(
+            ObjectProvider<EventAppender> appender, ObjectProvider<BeanFactory> beans) {
+        return new PublishedEventListener(appender::getObject, () -> null, new EventTenants(beans::getObject));
     }
 }

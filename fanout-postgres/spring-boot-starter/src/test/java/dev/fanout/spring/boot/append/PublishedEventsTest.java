@@ -35,7 +35,7 @@ class PublishedEventsTest {
     @FanoutEvent(type = "order.placed", entity = "order", id = "orderId", tenant = "shop")
     record Placed(long orderId, String shop) {}
 
-    @FanoutEvent(type = "order.cancelled", entity = "order", id = "orderId", deleted = true)
+    @FanoutEvent(type = "order.cancelled", entity = "order", id = "orderId", tenant = "'default'", deleted = true)
     record Cancelled(@Nullable Object orderId) {}
 
     @FanoutEvent(type = "order.changed", entity = "order", id = "#{orderId}")
@@ -44,7 +44,7 @@ class PublishedEventsTest {
     @FanoutEvent(type = "order.changed", entity = "order", id = "oderId")
     record BadProperty(long orderId) {}
 
-    @FanoutEvent(type = "", entity = "order", id = "orderId")
+    @FanoutEvent(type = "", entity = "order", id = "orderId", tenant = "'default'")
     record BadType(long orderId) {}
 
     @FanoutEvent(type = "order.changed", entity = "order", id = "source")

@@ -14,6 +14,7 @@ import dev.fanout.spring.boot.FanoutHandler;
 import dev.fanout.spring.boot.autoconfigure.FanoutAppenderAutoConfiguration;
 import dev.fanout.spring.boot.autoconfigure.FanoutAutoConfiguration;
 import dev.fanout.spring.boot.autoconfigure.FanoutHandlersAutoConfiguration;
+import dev.fanout.spring.boot.internal.append.EventTenants;
 import dev.fanout.spring.boot.internal.append.PublishedEventListener;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
@@ -242,7 +243,7 @@ class ExistingEventsTest {
     void the_fallback_passes_through_a_proxy_of_the_appender() {
         EventAppender proxy = (EventAppender) new ProxyFactory(context.getBean(EventAppender.class)).getProxy();
 
-        new PublishedEventListener(() -> proxy, manager::getDataSource)
+        new PublishedEventListener(() -> proxy, manager::getDataSource, new EventTenants())
                 .onApplicationEvent(new PayloadApplicationEvent<>(this, new Viewed("proxied")));
 
         assertThat(stored("proxied")).isOne();

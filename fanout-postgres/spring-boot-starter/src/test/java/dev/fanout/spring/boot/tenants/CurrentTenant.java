@@ -2,6 +2,7 @@
 package dev.fanout.spring.boot.tenants;
 
 import java.util.Objects;
+import java.util.Optional;
 
 /** The thread-bound tenant of an application. */
 final class CurrentTenant {
@@ -13,6 +14,10 @@ final class CurrentTenant {
 
     static String get() {
         return Objects.requireNonNullElse(TENANT.get(), "fallback");
+    }
+
+    static Optional<String> find() {
+        return Optional.ofNullable(TENANT.get());
     }
 
     static void set(String tenant) {

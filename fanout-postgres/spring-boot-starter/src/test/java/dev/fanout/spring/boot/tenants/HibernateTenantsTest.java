@@ -62,7 +62,6 @@ class HibernateTenantsTest {
 
     private TestDatabase database;
 
-    // snippet: spring-delivery-context
     @Component
     static class TenantContext implements DeliveryContext {
         @Override
@@ -76,7 +75,6 @@ class HibernateTenantsTest {
             return open(CurrentTenant.ROOT); // the resolver's isRoot accepts it
         }
     }
-    // end
 
     @FanoutProjection(name = "notes", stream = "orders", transactional = true)
     static class Notes {

@@ -2,6 +2,7 @@
 package dev.fanout.spring.boot.internal.append;
 
 import dev.fanout.Append;
+import dev.fanout.DeliveryContext;
 import dev.fanout.EntityRef;
 import dev.fanout.internal.store.History;
 import dev.fanout.spring.boot.FanoutEvent;
@@ -34,12 +35,14 @@ public final class EventMapping {
     private static final SpelExpressionParser PARSER = new SpelExpressionParser();
 
     private final Class<?> eventClass;
+    private final EventTenants tenants;
     private final FanoutEvent annotation;
     private final @Nullable Expression id;
     private final @Nullable Expression tenant;
 
-    EventMapping(Class<?> eventClass) {
+    EventMapping(Class<?> eventClass, EventTenants tenants) {
         this.eventClass = eventClass;
+        this.tenants = tenants;
         this.annotation =
                 Objects.requireNonNull(AnnotatedElementUtils.findMergedAnnotation(eventClass, FanoutEvent.class));
         if (ApplicationEvent.class.isAssignableFrom(eventClass)) {
@@ -52,16 +55,26 @@ public final class EventMapping {
         }
         this.id = annotation.id().isEmpty() ? null : parse("id", annotation.id());
         this.tenant = annotation.tenant().isEmpty() ? null : parse("tenant", annotation.tenant());
+        tenants.register(eventClass.getName(), annotation);
     }
 
-    /** Returns the append that publishing an object would make. */
-    public static Append appendOf(Object event) {
+    /** Returns the append that publishing an object would make, or the object if it is an append. */
+    public static Append appendOf(Object event, EventTenants tenants) {
+        if (event instanceof Append append) {
+            return append;
+        }
         Class<?> type = Objects.requireNonNull(event, "event").getClass();
         if (!AnnotatedElementUtils.hasAnnotation(type, FanoutEvent.class)) {
             throw new InvalidDataAccessApiUsageException("cannot schedule a " + type.getName()
                     + ": its class has no @FanoutEvent. Add the annotation, or schedule an Append");
         }
-        return new EventMapping(type).toAppend(event);
+        return new EventMapping(type, tenants).toAppend(event);
+    }
+
+    /** Returns whether an object's class has the annotation without a {@code tenant}. */
+    public static boolean lacksTenant(Object event) {
+        FanoutEvent declared = AnnotatedElementUtils.findMergedAnnotation(event.getClass(), FanoutEvent.class);
+        return declared != null && declared.tenant().isEmpty();
     }
 
     /** Returns the annotation's entity type, or its default. */
@@ -78,7 +91,7 @@ public final class EventMapping {
 
     Append toAppend(Object event) {
         String entityId = id == null ? History.GENERATED_ID_PREFIX + UUID.randomUUID() : evaluate("id", id, event);
-        String tenantName = tenant == null ? EntityRef.DEFAULT_TENANT : evaluate("tenant", tenant, event);
+        String tenantName = tenant == null ? impliedTenant() : evaluate("tenant", tenant, event);
         try {
             Append append = Append.to(new EntityRef(tenantName, entityType(annotation), entityId));
             return annotation.deleted()
@@ -87,6 +100,22 @@ public final class EventMapping {
         } catch (IllegalArgumentException e) {
             throw invalid(String.valueOf(e.getMessage()), e);
         }
+    }
+
+    /** Repeats the check of the start, which does not find the classes outside the application's packages. */
+    private String impliedTenant() {
+        tenants.disagreement(annotation).ifPresent(problem -> {
+            throw invalid(problem, null);
+        });
+        DeliveryContext context = tenants.context().orElse(null);
+        if (context == null) {
+            return EntityRef.DEFAULT_TENANT;
+        }
+        return context.currentTenant()
+                .orElseThrow(() -> invalid(
+                        "the event is not stored, because it has no tenant and DeliveryContext.currentTenant() is empty."
+                                + " Set this thread's tenant, or mark shared data with tenant = \"'default'\"",
+                        null));
     }
 
     private Expression parse(String attribute, String source) {

@@ -26,6 +26,7 @@ public final class PublishedEventListener implements GenericApplicationListener 
 
     private final Supplier<EventAppender> appender;
     private final Supplier<@Nullable DataSource> dataSource;
+    private final EventTenants tenants;
     private final Map<Class<?>, EventMapping> mappings = new ConcurrentHashMap<>();
 
     /**
@@ -33,10 +34,18 @@ public final class PublishedEventListener implements GenericApplicationListener 
      *
      * @param appender supplies the appender
      * @param dataSource supplies the engine's data source, or null if the starter runs no engine
+     * @param tenants gives the tenant of an event that names none
      */
-    public PublishedEventListener(Supplier<EventAppender> appender, Supplier<@Nullable DataSource> dataSource) {
+    public PublishedEventListener(
+            Supplier<EventAppender> appender, Supplier<@Nullable DataSource> dataSource, EventTenants tenants) {
         this.appender = appender;
         this.dataSource = dataSource;
+        this.tenants = tenants;
+    }
+
+    /** {@return the instance that the appender and the check at the start share with this listener} */
+    public EventTenants tenants() {
+        return tenants;
     }
 
     /** The multicaster caches the answer per type, so other events never reach this listener. */
@@ -67,7 +76,8 @@ public final class PublishedEventListener implements GenericApplicationListener 
                 ? wrapper.getPayload()
                 : event;
         try {
-            EventMapping mapping = mappings.computeIfAbsent(payload.getClass(), EventMapping::new);
+            EventMapping mapping =
+                    mappings.computeIfAbsent(payload.getClass(), type -> new EventMapping(type, tenants));
             Append append = mapping.toAppend(payload);
             EventAppender target = appender.get();
             if (mapping.hasFallbackTransaction() && !canJoin()) {

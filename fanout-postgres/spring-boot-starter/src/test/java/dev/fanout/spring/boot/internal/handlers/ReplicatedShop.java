@@ -8,12 +8,14 @@ import org.springframework.boot.WebApplicationType;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.annotation.Import;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.transaction.annotation.Transactional;
 import org.springframework.transaction.support.TransactionTemplate;
 
 /** One process of {@link ReplicatedApplicationTest}. It places orders while the table {@code shop} says that it is open. */
 @EnableAutoConfiguration
+@Import(DefaultTenantContext.class)
 public class ReplicatedShop {
 
     static final int KILLED_BY_EVENT = 42;

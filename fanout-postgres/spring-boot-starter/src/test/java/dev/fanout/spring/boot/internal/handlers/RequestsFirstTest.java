@@ -23,6 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.context.annotation.Import;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.transaction.annotation.Transactional;
 import org.springframework.transaction.support.TransactionTemplate;
@@ -46,6 +47,7 @@ class RequestsFirstTest {
     }
 
     @EnableAutoConfiguration
+    @Import(DefaultTenantContext.class)
     static class Handlers {
         final AtomicInteger calls = new AtomicInteger();
         final AtomicInteger mailsInFlight = new AtomicInteger();

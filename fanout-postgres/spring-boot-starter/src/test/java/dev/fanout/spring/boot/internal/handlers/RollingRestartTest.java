@@ -24,6 +24,7 @@ import org.springframework.boot.WebApplicationType;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.annotation.Import;
 
 /**
  * Two nodes with default settings and handlers of 200 ms go through ten rolling restarts, five of them during an outage of
@@ -58,6 +59,7 @@ class RollingRestartTest {
     }
 
     @EnableAutoConfiguration
+    @Import(DefaultTenantContext.class)
     static class Shop {}
 
     @FanoutProjection(name = "receipts", stream = "orders")

@@ -30,6 +30,7 @@ import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.context.ApplicationContext;
+import org.springframework.context.annotation.Import;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionDefinition;
@@ -54,6 +55,7 @@ class SharedPoolTest {
     }
 
     @EnableAutoConfiguration
+    @Import(DefaultTenantContext.class)
     static class TwoHandlers {
         @Autowired
         Work work;
@@ -90,6 +92,7 @@ class SharedPoolTest {
     }
 
     @EnableAutoConfiguration
+    @Import(DefaultTenantContext.class)
     static class SeparateHandlers {
         @Autowired
         Work work;

@@ -1,0 +1,70 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.spring.boot.internal.append;
+
+import dev.fanout.DeliveryContext;
+import dev.fanout.Fanout;
+import dev.fanout.internal.bridge.EngineAccess;
+import dev.fanout.internal.call.ContextTenant;
+import dev.fanout.spring.boot.FanoutEvent;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
+import org.springframework.beans.factory.BeanFactory;
+import org.springframework.beans.factory.support.StaticListableBeanFactory;
+import org.springframework.util.function.SingletonSupplier;
+
+/** Decides what a {@link FanoutEvent} without {@code tenant} means in one application. Thread-safe. */
+public final class EventTenants {
+
+    private final SingletonSupplier<Optional<DeliveryContext>> context;
+
+    /** For each entity type, the name of a class with an id that names its tenant. */
+    private final Map<String, String> classesWithTenant = new ConcurrentHashMap<>();
+
+    /** Creates an instance without a context. */
+    public EventTenants() {
+        this(StaticListableBeanFactory::new);
+    }
+
+    /** Creates an instance that looks up the context at its first use. */
+    public EventTenants(Supplier<? extends BeanFactory> beans) {
+        context = SingletonSupplier.of(() -> find(beans.get()));
+    }
+
+    /** A customizer or the application's own engine may have a context that is not a bean. */
+    private static Optional<DeliveryContext> find(BeanFactory beans) {
+        return Optional.ofNullable(beans.getBeanProvider(DeliveryContext.class).getIfUnique())
+                .or(() -> {
+                    Fanout<?> fanout = beans.getBeanProvider(Fanout.class).getIfUnique();
+                    return fanout == null
+                            ? Optional.empty()
+                            : EngineAccess.find(fanout).flatMap(EngineAccess.Internals::deliveryContext);
+                })
+                .filter(ContextTenant::isImplemented);
+    }
+
+    /** Returns the application's context if it implements {@link DeliveryContext#currentTenant}. */
+    public Optional<DeliveryContext> context() {
+        return context.obtain();
+    }
+
+    /** Records a class for {@link #disagreement}. The literal {@code 'default'} agrees with every class. */
+    public void register(String className, FanoutEvent event) {
+        if (!event.id().isEmpty() && !event.tenant().strip().matches("|'default'|\"default\"")) {
+            classesWithTenant.putIfAbsent(EventMapping.entityType(event), className);
+        }
+    }
+
+    /** Returns the refusal of a class that would use the default tenant, although another of its entity type names one. */
+    public Optional<String> disagreement(FanoutEvent event) {
+        String entity = EventMapping.entityType(event);
+        return Optional.ofNullable(classesWithTenant.get(entity))
+                .filter(_ -> !event.id().isEmpty()
+                        && event.tenant().isEmpty()
+                        && context().isEmpty())
+                .map(other -> "it has no tenant, but " + other + " of the same entity type '" + entity
+                        + "' has one, so its events would lose their order and survive eraseTenant. Set tenant;"
+                        + " use tenant = \"'default'\" for shared data, or if this service only reads the class");
+    }
+}
