@@ -644,9 +644,10 @@ public final class Fanout<T> implements AutoCloseable {
     /** Returns the declaration whose typed handlers report the erasures that they skip. */
     static <T> ChildSpec<T> reporting(ChildSpec<T> child, Supplier<Fanout<?>> fanout) {
         var erasures = new SkippedErasures(
-                child.name(), () -> fanout.get().engine.store().platform().nanoTime());
-        return child.reportingTo(
-                erasure -> erasures.report(fanout.get(), erasure), types -> erasures.resolve(fanout.get(), types));
+                child.name(),
+                child.hasTypedReset(),
+                () -> fanout.get().engine.store().platform().nanoTime());
+        return child.reportingTo(erasure -> erasures.report(fanout.get(), erasure));
     }
 
     /** Decodes a typed handler's payload. A failure here is not the handler's own. */

@@ -16,13 +16,8 @@ import org.slf4j.LoggerFactory;
  * transactional ones that ignore their transaction.
  *
  * @param skipped receives each erasure that has no handler
- * @param emptied receives the handled types after a reset
  */
-record TypedHandlers<T>(
-        List<Route<?, T>> routes,
-        @Nullable TransactionalReset<T> reset,
-        Consumer<Event> skipped,
-        Consumer<List<String>> emptied) {
+record TypedHandlers<T>(List<Route<?, T>> routes, @Nullable TransactionalReset<T> reset, Consumer<Event> skipped) {
 
     record Route<P, T>(EventType<P> type, TransactionalHandler<? super P, T> handler) {
         void call(Event event, T tx) throws Exception {
@@ -32,7 +27,7 @@ record TypedHandlers<T>(
 
     TypedHandlers<T> with(Route<?, T> route) {
         return new TypedHandlers<>(
-                Stream.concat(routes.stream(), Stream.of(route)).toList(), reset, skipped, emptied);
+                Stream.concat(routes.stream(), Stream.of(route)).toList(), reset, skipped);
     }
 
     private List<String> types() {
@@ -104,7 +99,6 @@ record TypedHandlers<T>(
             @Override
             public void reset(T tx) throws Exception {
                 action.reset(tx);
-                emptied.accept(types());
             }
         };
     }

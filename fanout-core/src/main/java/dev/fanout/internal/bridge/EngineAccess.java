@@ -23,6 +23,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -107,6 +108,12 @@ public final class EngineAccess {
 
         /** Overrides {@link #impliedHistory}, before or after that call, for a child that the application wants at the tail. */
         void declineHistory(String child);
+
+        /** Names a stream of documents. Each of its readers must handle deletions, except for the partial children. */
+        void documents(String stream, List<String> partialChildren);
+
+        /** Names the event types that a consumer of a queue has methods for. */
+        void consumerTypes(String queue, Predicate<String> handles);
 
         /** Sets a step that runs on the caller's thread at the start of each wait of the API, such as {@code awaitApplied}. */
         void beforeWait(WaitHook step);

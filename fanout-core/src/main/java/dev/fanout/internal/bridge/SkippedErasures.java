@@ -3,30 +3,33 @@ package dev.fanout.internal.bridge;
 
 import dev.fanout.Event;
 import dev.fanout.Fanout;
-import dev.fanout.FanoutException;
-import dev.fanout.Status;
+import dev.fanout.internal.problem.ProblemKind;
 import java.time.Duration;
-import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
-import org.slf4j.LoggerFactory;
 
 /**
  * Shows in the status that a child's typed handlers or beans have skipped an erasure, and so may keep its data. There is one problem
- * per child and tombstone type. Thread-safe.
+ * per child and tombstone type. A read model is known to store data, so its problem is an error that lasts until a rebuild. Thread-safe.
  */
 public final class SkippedErasures {
 
     public static final String KIND = "erasure_unhandled";
+
+    /** The generation of tables that a call writes to. It is part of the subject, so that its own switch does not end the problem. */
+    public static final ScopedValue<Integer> GENERATION = ScopedValue.newInstance();
+
     private static final Duration VALIDITY = Duration.ofDays(30);
     private static final Duration REPORT_INTERVAL = Duration.ofSeconds(1);
 
     private final String child;
+    private final boolean isReadModel;
     private final LongSupplier nanoTime;
     private final Map<String, Long> reportedAt = new ConcurrentHashMap<>();
 
-    public SkippedErasures(String child, LongSupplier nanoTime) {
+    public SkippedErasures(String child, boolean isReadModel, LongSupplier nanoTime) {
+        this.isReadModel = isReadModel;
         this.child = child;
         this.nanoTime = nanoTime;
     }
@@ -46,32 +49,21 @@ public final class SkippedErasures {
      * @param missing the start of the cause, which says what lacks a handler
      */
     public void report(Fanout<?> engine, String type, String missing, String remedy) {
+        String subject = child + (GENERATION.isBound() ? "@" + GENERATION.get() : "") + ":" + type;
         long now = nanoTime.getAsLong();
         reportedAt.values().removeIf(last -> now - last >= REPORT_INTERVAL.toNanos());
         // Only one delivery reports: each may hold a connection, and the report needs another.
-        if (reportedAt.putIfAbsent(type, now) != null) {
+        if (reportedAt.putIfAbsent(subject, now) != null) {
             return;
         }
         String cause = missing + " for '" + type + "' and skipped an erasure, so its store may still hold erased data";
         try {
             engine.report(
-                    new Status.Problem(KIND, child + ":" + type, Status.Severity.WARNING, cause, remedy), VALIDITY);
+                    ProblemKind.ERASURE_UNHANDLED.problem(isReadModel, subject, cause, remedy),
+                    isReadModel ? ProblemKind.UNTIL_RESOLVED : VALIDITY);
         } catch (RuntimeException failure) {
-            reportedAt.remove(type);
+            reportedAt.remove(subject);
             throw failure;
-        }
-    }
-
-    /** Ends the problems of the types that now have a handler, after the store was emptied. */
-    public void resolve(Fanout<?> engine, List<String> handled) {
-        try {
-            for (String type : handled) {
-                if (type.endsWith(".deleted")) {
-                    engine.resolve(KIND, child + ":" + type);
-                }
-            }
-        } catch (FanoutException failure) {
-            LoggerFactory.getLogger(SkippedErasures.class).debug("problems of kind {} remain", KIND, failure);
         }
     }
 }

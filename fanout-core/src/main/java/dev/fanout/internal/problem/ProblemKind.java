@@ -107,9 +107,11 @@ public enum ProblemKind {
             The history grows, because a rebuilding or lagging child has held back its [policy](history.md) for an
             hour.
             Remedy: Let it catch up, end its rebuild, or detach it."""),
-    ERASURE_UNHANDLED(Rule.WARNING, """
-            A child may still hold [erased](erasure.md) data, because it has no handler for the tombstone.
-            Remedy: Add one with `@OnEvent` or `on(..)`. Then rebuild, or delete the data yourself."""),
+    ERASURE_UNHANDLED(Rule.VARIES, """
+            A handler may still hold [erased](erasure.md) data, because no method takes the tombstone. With `tables` or a
+            reset, this is an error that lasts until a rebuild. Otherwise it ends 30 days after the last skipped erasure.
+            Remedy: Add a method, or an `Event` parameter to one that needs a payload. Then rebuild, or delete the data
+            yourself and resolve the problem."""),
     UNUSED_STREAM(Rule.ADVICE, """
             Properties such as `fanout.streams.orders.history` have no effect, because that stream has no entity type,
             child or record. The starter names a default stream after its entity type, such as `order`. A window on a handler's own stream has no effect while an included stream keeps everything.

@@ -341,7 +341,8 @@ public final class Documents {
     /**
      * Names children that need not mirror the documents, such as one that only sends notifications. fanout does not backfill
      * them, and does not warn that they lack earlier documents. They receive only what their filter accepts, and no deletion
-     * when a document leaves it.
+     * when a document leaves it. Any other child with a method for {@code <name>.saved} needs one for {@code <name>.deleted},
+     * or the start is refused.
      *
      * <p>Any other self-gated child is backfilled, unless the stream has a history window. A rebuild replaces the backfill.
      * If you cancel it, {@link DocumentStream#awaitApplied} times out until you rebuild the child. If it has a
@@ -576,6 +577,7 @@ public final class Documents {
                 s -> s.retention(CHANGES_RETENTION).history(HistoryPolicy.window(CHANGES_RETENTION));
         builder.stream(name(), s -> definition.stream.apply(s.entities(name()).history(HistoryPolicy.latest())));
         definition.partialChildren.forEach(EngineAccess.of(builder)::declineHistory);
+        EngineAccess.of(builder).documents(name(), definition.partialChildren);
         builder.auditSource(name(), new DeclaredAuditSource(context));
         builder.stream(definition.changesStream(), temporary);
         builder.stream(definition.refreshesStream(), temporary);

@@ -210,6 +210,9 @@ class LoaderCacheTest {
         void saved(Event event) {
             document = event.payload().json();
         }
+
+        @OnEvent("film.deleted")
+        void deleted() {}
     }
 
     @Import(Sink.class)

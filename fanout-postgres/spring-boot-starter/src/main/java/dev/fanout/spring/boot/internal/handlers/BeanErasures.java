@@ -20,7 +20,7 @@ final class BeanErasures {
     private final DeclaredBean bean;
     private final EventRoutes methods;
     private final String child;
-    private final boolean endsWithReset;
+    private final boolean isReadModel;
     private final SkippedErasures problems;
     private volatile @Nullable Fanout<?> fanout;
 
@@ -28,34 +28,25 @@ final class BeanErasures {
      * Creates the reporter of one bean.
      *
      * @param child the child's name, followed by the instance if a queue has several beans
-     * @param endsWithReset whether a rebuild calls the bean's {@code @OnReset} method
+     * @param isReadModel whether a rebuild empties the bean's store, through its {@code tables} or {@code @OnReset} method
      */
-    BeanErasures(DeclaredBean bean, EventRoutes methods, String child, boolean endsWithReset) {
+    BeanErasures(DeclaredBean bean, EventRoutes methods, String child, boolean isReadModel) {
         this.bean = bean;
         this.methods = methods;
         this.child = child.substring(0, Math.min(child.length(), 200));
-        this.endsWithReset = endsWithReset;
-        this.problems = new SkippedErasures(this.child, System::nanoTime);
+        this.isReadModel = isReadModel;
+        this.problems = new SkippedErasures(this.child, isReadModel, System::nanoTime);
     }
 
     /** Connects the reporters to the engine, and ends the problems that a new method has fixed. */
     static void start(Fanout<?> engine, List<BeanErasures> all) {
         all.forEach(one -> one.fanout = engine);
-        // A method does not remove what was skipped. Where fanout can observe the removal, the problem lasts until
-        // then.
+        // A method does not remove what was skipped, so only a rebuild ends a read model's problem.
         List<BeanErasures> fixable = all.stream()
-                .filter(one -> !one.endsWithReset && one.methods.mayHandleTombstones())
+                .filter(one -> !one.isReadModel && one.methods.mayHandleTombstones())
                 .toList();
         if (!fixable.isEmpty()) {
             resolve(engine, fixable);
-        }
-    }
-
-    /** Ends the bean's problems, because its store is now empty. */
-    void storeEmptied() {
-        Fanout<?> engine = fanout;
-        if (engine != null && methods.mayHandleTombstones()) {
-            resolve(engine, List.of(this));
         }
     }
 
@@ -76,24 +67,42 @@ final class BeanErasures {
     }
 
     private boolean handles(Problem problem) {
-        return problem.subject().startsWith(child + ":")
-                && methods.handles(problem.subject().substring(child.length() + 1));
+        String subject = problem.subject();
+        return subject.startsWith(child + ":")
+                && subject.endsWith(".deleted")
+                && methods.handlesErasures(subject.substring(child.length() + 1, subject.lastIndexOf('.')));
     }
 
-    /** Reports the event if it is an erasure without a method. Throws if that fails, so that the event is delivered again. */
-    void check(Event event) {
+    /**
+     * Reports the event if it is an erasure that no method takes. Throws if that fails, so that the event is delivered again.
+     *
+     * @return whether it is such an erasure
+     */
+    boolean check(Event event) {
+        if (!event.erased() || methods.handles(event)) {
+            return false;
+        }
         Fanout<?> engine = fanout;
         String type = event.type();
-        if (!event.erased() || engine == null || methods.handles(type)) {
-            return;
+        if (engine != null) {
+            String lack = methods.handles(type) ? "only a method that needs a payload" : "no method";
+            problems.report(engine, type, bean + " of '" + child + "' has " + lack, remedy(type));
         }
-        String remedy = (methods.usesOnEvent()
+        return true;
+    }
+
+    private String remedy(String type) {
+        String then =
+                isReadModel ? "run `fanout rebuild " + child + "`" : "delete the data of the entities erased so far";
+        if (methods.handles(type)) {
+            return "Add an Event parameter to that method, or a List<Event> if it takes a list, and delete the entity's"
+                    + " data if event.erased(). The payload is then null. Then " + then;
+        }
+        return (methods.usesOnEvent()
                         ? "Add an @OnEvent(\"" + type + "\") method"
                         : "Add a @FanoutHandler(\"" + child + "\") method for a @FanoutEvent of that type (with only"
                                 + " the id and the tenant, and the same @Transactional as its other methods)")
-                + " that deletes the entity's data, and "
-                + (endsWithReset ? "rebuild the child" : "delete the data of the entities erased so far")
+                + " that deletes the entity's data, and " + then
                 + ". If the bean stores nothing, leave the method empty";
-        problems.report(engine, type, bean + " of child '" + child + "' has no method", remedy);
     }
 }

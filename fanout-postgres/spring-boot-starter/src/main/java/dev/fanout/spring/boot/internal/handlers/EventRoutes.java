@@ -18,6 +18,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -219,15 +220,19 @@ final class EventRoutes {
 
     /** Calls the most specific handler. A queue can hold items of other types; these are skipped. */
     Outcome handle(Object instance, Event event, @Nullable Object context) throws Exception {
-        Route route = routeOf(event.type());
+        Route route = routeOf(event.type(), method -> method.takes(event));
         return route == null
                 ? Outcome.skip("no @OnEvent method handles the type " + event.type())
                 : route.handler().handle(instance, event, context);
     }
 
     private @Nullable Route routeOf(String type) {
+        return routeOf(type, _ -> true);
+    }
+
+    private @Nullable Route routeOf(String type, Predicate<InvocableMethod> takes) {
         for (Route route : routes) {
-            if (route.types().passesType(type)) {
+            if (route.types().passesType(type) && takes.test(route.handler())) {
                 return route;
             }
         }
@@ -259,7 +264,7 @@ final class EventRoutes {
     /** Calls the most specific fallback. Skips an event without one, as {@link #handle} does. */
     void fallBack(DeclaredBean bean, Object instance, Event event, String cause, @Nullable Connection tx)
             throws Exception {
-        Route route = routeOf(event.type());
+        Route route = routeOf(event.type(), method -> method.takes(event));
         if (route != null) {
             Objects.requireNonNull(route.fallback()).invocableOn(bean, instance).call(instance, event, cause, tx);
         }
@@ -292,6 +297,14 @@ final class EventRoutes {
 
     boolean handles(String type) {
         return routeOf(type) != null;
+    }
+
+    boolean handles(Event event) {
+        return routeOf(event.type(), method -> method.takes(event)) != null;
+    }
+
+    boolean handlesErasures(String entityType) {
+        return routeOf(entityType + ".deleted", method -> method.takesErasures(entityType)) != null;
     }
 
     /** Returns whether a pattern could match the type of an erasure's tombstone. */

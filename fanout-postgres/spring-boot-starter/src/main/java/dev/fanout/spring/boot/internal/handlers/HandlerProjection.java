@@ -59,8 +59,7 @@ sealed class HandlerProjection
         this.erasures = erasures;
         this.managers = managers;
         this.tables = tables;
-        this.generations =
-                tables.isEmpty() ? null : new HandlerTables(first().bean(), first().name(), this, erasures, caches());
+        this.generations = tables.isEmpty() ? null : new HandlerTables(first().bean(), first().name(), this, caches());
     }
 
     private HandlerCaches caches() {
@@ -129,7 +128,6 @@ sealed class HandlerProjection
                     .refused("it cannot be emptied for a rebuild; add an @OnReset(\"" + first().name() + "\") method");
         }
         reset.invocable(first().transactional()).reset(reset.bean().instance(), tx);
-        erasures.storeEmptied();
     }
 
     /** Takes no lock, because creating a bean takes the container's. */
@@ -184,9 +182,13 @@ sealed class HandlerProjection
         }
     }
 
+    /** Returns whether the event is an erasure that no method takes, and then reports it. */
+    final boolean skips(Event event) {
+        return erasures.check(event);
+    }
+
     private Outcome handle(Event event, @Nullable Connection tx) throws Exception {
-        erasures.check(event);
-        Target target = HandlerEntry.before(this::targets).get(event.type());
+        Target target = skips(event) ? null : HandlerEntry.before(this::targets).get(event.type());
         return target == null
                 ? Outcome.skip("no @FanoutHandler method handles the type " + event.type())
                 : target.handle(event, tx);
@@ -194,8 +196,7 @@ sealed class HandlerProjection
 
     /** Skips an event without a method, as {@link #handle} does. */
     void fallBack(Event event, String cause, @Nullable Connection tx) throws Exception {
-        erasures.check(event);
-        Target target = targets().get(event.type());
+        Target target = skips(event) ? null : targets().get(event.type());
         if (target != null) {
             Objects.requireNonNull(target.fallback()).call(target.instance(), event, cause, tx);
         }

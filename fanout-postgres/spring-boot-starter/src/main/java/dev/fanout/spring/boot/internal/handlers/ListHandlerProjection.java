@@ -6,7 +6,7 @@ import dev.fanout.Outcome;
 import dev.fanout.internal.handler.CallGrouping;
 import java.io.Flushable;
 import java.sql.Connection;
-import java.util.Collections;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -60,6 +60,23 @@ final class ListHandlerProjection extends HandlerProjection implements CallGroup
 
     private List<Outcome> handleAll(List<Event> events, @Nullable Connection tx) throws Exception {
         clearExpiredCaches();
+        List<Event> taken = new ArrayList<>();
+        List<Outcome> outcomes = new ArrayList<>();
+        for (Event event : events) {
+            if (skips(event)) {
+                outcomes.add(Outcome.skip("no @FanoutHandler method takes the erasure"));
+            } else {
+                outcomes.add(Outcome.applied());
+                taken.add(event);
+            }
+        }
+        if (!taken.isEmpty()) {
+            call(taken, tx);
+        }
+        return outcomes;
+    }
+
+    private void call(List<Event> events, @Nullable Connection tx) throws Exception {
         Target first = target(events.getFirst());
         try {
             first.method()
@@ -71,7 +88,6 @@ final class ListHandlerProjection extends HandlerProjection implements CallGroup
         if (tx instanceof Flushable buffered) {
             buffered.flush();
         }
-        return Collections.nCopies(events.size(), Outcome.applied());
     }
 
     private Target target(Event event) {

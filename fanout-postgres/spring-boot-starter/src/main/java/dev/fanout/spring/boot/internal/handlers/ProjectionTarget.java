@@ -105,7 +105,6 @@ final class ProjectionTarget {
     void reset(@Nullable Connection tx) throws Exception {
         if (implemented == null) {
             methods.reset(bean, instance, tx);
-            erasures.storeEmptied();
         } else if (implemented == Projection.class) {
             ((Projection) instance).reset();
         } else {

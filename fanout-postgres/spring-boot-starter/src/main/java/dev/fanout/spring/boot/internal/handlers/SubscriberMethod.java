@@ -181,7 +181,7 @@ final class SubscriberMethod implements Subscriber {
     }
 
     private void deliver(Event event) throws Exception {
-        if (event.erased() && payload != null) {
+        if (event.erased() && (payload != null || !handler.takes(event))) {
             gapHandler.gap(instance, Gap.ERASURE);
         } else {
             bySubclassType.getOrDefault(event.type(), handler).handle(instance, event, null);

@@ -167,11 +167,8 @@ class ErasedDeletionsTest {
             Deleted deleted = new Deleted("acme", 7);
             assertThat(CALLS)
                     .containsOnly(
-                            "single " + deleted,
-                            "list " + deleted,
-                            "consumer " + new Reference(7L),
-                            "wildcard null",
-                            "shared null");
+                            "single " + deleted, "list " + deleted, "consumer " + new Reference(7L), "wildcard null");
+            assertThat(unhandled(context)).containsExactly("shared:order.deleted");
         });
     }
 
