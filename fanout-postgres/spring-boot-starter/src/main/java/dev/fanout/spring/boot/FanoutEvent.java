@@ -78,7 +78,8 @@ public @interface FanoutEvent {
      * dev.fanout.Fanout#erase} then keeps it, so it still reaches its methods, which must delete the entity's data.
      *
      * <p>An erasure's own tombstones go only to a method for the type {@code <entity>.deleted}. They arrive as objects if
-     * {@link #id} and {@link #tenant} name the only fields of the class, and otherwise as null.
+     * {@link #id} and {@link #tenant} name the only fields of the class. Otherwise a method gets them, with
+     * a null payload, only if it also takes the {@link dev.fanout.Event}.
      *
      * @return true for a tombstone
      */

@@ -32,6 +32,8 @@ import org.springframework.aot.hint.annotation.Reflective;
  * the id and the tenant: see {@link FanoutEvent#deleted()}. For a class without that annotation, the method must name only such
  * types, and the fields need the names that {@link dev.fanout.ChildSpec#on} lists.
  * Private fields need a constructor or setters. The id must convert without a change, so "007" is no {@code long}.
+ * If the payload would be null, the method gets the erasure only if it also takes the {@code Event} or the {@code Queue.Item}.
+ * Otherwise fanout routes the erasure as if the method did not exist.
  */
 @Documented
 @Target({ElementType.METHOD, ElementType.ANNOTATION_TYPE})
