@@ -5,6 +5,7 @@ import static dev.fanout.internal.admin.ProblemText.backlog;
 import static dev.fanout.internal.runtime.FailureText.statusLine;
 import static dev.fanout.internal.text.Units.duration;
 
+import dev.fanout.EntityRef;
 import dev.fanout.RateLimits;
 import dev.fanout.Status;
 import dev.fanout.Status.Problem;
@@ -77,11 +78,11 @@ final class DeliveryProblemFinder {
                     ? Optional.empty()
                     : Optional.of(failing(child, child.failing(), failure.get()));
         }
-        List<Status.Child> hanging = child.partitions().stream()
-                .filter(partition -> hangs(child, partition))
+        List<Status.Child> blocked = child.partitions().stream()
+                .filter(partition -> hangsOrHolds(child, partition))
                 .toList();
-        if (!hanging.isEmpty() && !child.attachment().isCopy()) {
-            return Optional.of(failing(child, hanging, "a call does not return"));
+        if (!blocked.isEmpty() && !child.attachment().isCopy()) {
+            return Optional.of(failing(child, blocked, "a call does not return, or an event holds its tenant"));
         }
         Optional<RateLimits.Limit> limit =
                 child.lag().state() == State.BURST ? throttlingLimit(child) : Optional.empty();
@@ -111,18 +112,20 @@ final class DeliveryProblemFinder {
         };
     }
 
-    /** Finds a hanging call beside which other entities are delivered, so that its failure is not current. */
-    private boolean hangs(ChildStatus child, Status.Child partition) {
+    /** Finds a hanging call or a held tenant beside which other entities are delivered, so that its failure is not current. */
+    private boolean hangsOrHolds(ChildStatus child, Status.Child partition) {
         Attachment attachment = child.attachment();
-        return partition.lag().state() != State.OK
+        return partition.pending() > 0
                 && partition
                         .failure()
                         .map(this::age)
                         .filter(age -> age.compareTo(partition.lag().age()) < 0)
                         .isPresent()
                 && store.failureFacts().read(attachment).stream()
+                        .filter(failure -> failure.failed().partition() == partition.partition())
                         .filter(failure -> failure.kind() == Kind.HANGING
-                                && failure.failed().partition() == partition.partition())
+                                ? partition.lag().state() != State.OK
+                                : failure.event() != null && failure.event().holds())
                         .flatMap(failure -> Stream.ofNullable(failure.event()))
                         .anyMatch(event ->
                                 store.cursors().gate(attachment, event.entity()).version() < event.version()
@@ -151,8 +154,9 @@ final class DeliveryProblemFinder {
                         + (kind == Kind.HANDLER ? " or an event" : ", an event or the store")
                         + (child.isStrict()
                                 ? ". fanout retries, and the strict order holds all later events of the partition."
-                                : isJoin
-                                        ? ". fanout retries, and holds all later events of the partition, because the child joins entities."
+                                : isJoin && event != null
+                                        ? ". fanout retries, and holds " + heldBy(event)
+                                                + ", because the handler joins entities."
                                         : ". fanout retries, and may park an event that keeps failing.");
         if (event != null) {
             summary += ProblemText.naming(event)
@@ -179,6 +183,12 @@ final class DeliveryProblemFinder {
                         summary,
                         cause,
                         remedy);
+    }
+
+    private static String heldBy(FailedEvent event) {
+        return event.entity().tenant().equals(EntityRef.DEFAULT_TENANT)
+                ? "all later events of the partition"
+                : "at least the later events of that tenant";
     }
 
     /** In a partial outage the cursor advances between the failures, so none of them is current. */

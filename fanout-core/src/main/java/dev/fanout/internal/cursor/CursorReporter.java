@@ -133,7 +133,7 @@ public final class CursorReporter implements HangListener {
      * Reports a failed attempt that is retried after {@code pause}. Tolerates a cause whose message throws.
      *
      * @param alone whether the record's entity is the only one of the partition that fails
-     * @param holds whether the record holds the partition
+     * @param holds whether the record holds the partition or its tenant
      */
     void failed(
             Outcome failedOutcome,

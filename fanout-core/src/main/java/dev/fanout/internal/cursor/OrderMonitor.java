@@ -276,8 +276,8 @@ public final class OrderMonitor {
                 subject,
                 cause + ", so a read model that joins entities may be wrong",
                 "Run `fanout rebuild " + RemedyTemplate.CHILD + "` once the cause is fixed. If a foreign key failed,"
-                        + " let the handler insert the missing row. To keep the order across tenants, declare joins(true) or"
-                        + " joins = \"true\"; strictOrder lets no event pass. If the child joins nothing, declare joins(false), or run"
+                        + " let the handler insert the missing row. With joins(true) or"
+                        + " joins = \"true\", that failure holds too; strictOrder lets no event pass. If the child joins nothing, declare joins(false), or run"
                         + " `fanout resolve order_broken "
                         + IncompleteRebuilds.subject(RemedyTemplate.CHILD, attachment.generation())
                         + "`.");

@@ -48,7 +48,7 @@ record PageAdmission(
     /** Failing tenants fill the window up to this many batches, which leaves room for the others. */
     static final double MAX_LOAD_OF_FAILING = 1.1;
 
-    /** Which records to admit, apart from those of failing entities and those that follow a skipped one. */
+    /** Which records to admit, apart from those of failing entities and held tenants, and those that follow a skipped one. */
     enum Mode {
         /** All, up to a batch. */
         FILL,
@@ -135,7 +135,9 @@ record PageAdmission(
             if (skipped.skipIfCovered(record)) {
                 continue;
             }
-            if (mode == Mode.NONE
+            if (retryTracker.holdsTenant(tenant, record.position())) {
+                skipped.skipTenant(record);
+            } else if (mode == Mode.NONE
                     || (hasFailures && retryTracker.attempts(entity) > 0)
                     || record.event().version() <= window.redelivered(entity)
                     || (mode == Mode.OTHER_ENTITIES

@@ -31,7 +31,7 @@ final class PendingRetries {
             "The rebuild cannot tell poison events from an outage, because no later event"
                     + " succeeds. Restore the store, fix the handler, or let it return Outcome.park for these events.";
 
-    /** A join's event is suspect, and the status shows an error, once it has held the partition this often. */
+    /** A join's event is suspect, and the status shows an error, once it has held others this often. */
     private static final int HELD_ATTEMPTS = 5;
 
     private final OwnedPartition partition;
@@ -136,7 +136,25 @@ final class PendingRetries {
         pausedBy = Map.of(record.entityNo(), record.event().version());
         Duration length = extendPause(failure, attempts);
         reporter.failed(
-                failure, tracker.policy().explain(failure), record, length, byJoin && attempts >= HELD_ATTEMPTS, true);
+                failure,
+                tracker.policy().explain(failure),
+                record,
+                length,
+                byJoin && isSuspect(failure, attempts),
+                true);
+    }
+
+    /** Starts the backoff of an event that holds its tenant, and so is never poison. */
+    void holdTenant(Outcome failure, LogRecord record) {
+        int attempts = tracker.failed(record, failure, partition.now());
+        tracker.holdTenant(record);
+        Duration wait = nextRetryIn().orElse(Duration.ZERO);
+        reporter.failed(failure, tracker.policy().explain(failure), record, wait, isSuspect(failure, attempts), true);
+    }
+
+    /** A failure of the database says nothing about the event. */
+    private boolean isSuspect(Outcome failure, int attempts) {
+        return attempts >= HELD_ATTEMPTS && tracker.policy().databaseState(failure) == null;
     }
 
     /** Calls that overlap count as one attempt, and the pause that ends last applies. */

@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
  * the window is at most half full.
  *
  * <p>The window never holds what cannot run. The records of a failing entity are {@linkplain SkippedRecords skipped}, and
- * read again when its retry is due. If the window is full, the reader goes on in four cases, for at most a quarter of
+ * read again when its retry is due. Those of a held tenant are skipped until the hold ends. If the window is full, the reader goes on in four cases, for at most a quarter of
  * the worker's time:
  *
  * <ul>
@@ -78,6 +78,10 @@ final class WindowReader {
     private final BatchSizer pageSizer;
 
     private long front;
+
+    /** The highest value that {@link #front} has had. */
+    private long furthest;
+
     private long pausedUntil;
     private long pageReadAt;
     private int pageRecords;
@@ -245,7 +249,10 @@ final class WindowReader {
 
     private boolean awaitsRetry(long entity) {
         Range range = skipped.of(entity);
-        return range != null && range.first() < front && window.unsettled(entity) == 0;
+        return range != null
+                && range.first() < front
+                && window.unsettled(entity) == 0
+                && !retryTracker.holdsBack(range.tenant(), range.first());
     }
 
     private boolean catchUp() {
@@ -256,7 +263,9 @@ final class WindowReader {
     /** Keeps an ordered child's next calls from passing skipped records. Returns the tenants that cannot continue without them. */
     Set<String> holdLaterEvents() {
         return window.holdFrom(
-                dispatcher.keepsOrder() ? skipped.firstByTenant(range -> !isFailing(range)) : Map.of(),
+                dispatcher.keepsOrder()
+                        ? skipped.firstByTenant(range -> !isFailing(range) && !isHeld(range))
+                        : Map.of(),
                 dispatcher.isInLogOrder());
     }
 
@@ -286,6 +295,9 @@ final class WindowReader {
 
     private boolean isWanted(Range range, Mode mode) {
         Long entity = range.entityNo();
+        if (isHeld(range)) {
+            return false;
+        }
         if (mode == Mode.QUIET_TENANTS
                 && window.isFailing(range.tenant())
                 && (window.firstAttempts(range.tenant()) > 0 || window.load() >= PageAdmission.MAX_LOAD_OF_FAILING)) {
@@ -295,6 +307,10 @@ final class WindowReader {
             return mode != Mode.QUIET_TENANTS || window.firstAttempts(range.tenant()) == 0;
         }
         return window.unsettled(entity) == 0 && !isFailing(range);
+    }
+
+    private boolean isHeld(Range range) {
+        return retryTracker.holdsTenant(range.tenant(), range.first());
     }
 
     private boolean isFailing(Range range) {
@@ -353,7 +369,9 @@ final class WindowReader {
     private NextStep readFront(@Nullable Mode mode) {
         // Skipping a tenant adds only one range.
         boolean addsRanges = mode != Mode.FILL && mode != Mode.QUIET_TENANTS;
-        if (mode == null || window.rangesAhead() >= maxRanges() || (addsRanges && skipped.size() >= maxRanges())) {
+        // After an unload, the reader MUST find the failed events again, which alone can free the settled ranges.
+        boolean isAtLimit = front >= furthest && window.rangesAhead() >= maxRanges();
+        if (mode == null || isAtLimit || (addsRanges && skipped.size() >= maxRanges())) {
             return NextStep.ON_SIGNAL;
         }
         sizeHistoryPage();
@@ -406,6 +424,7 @@ final class WindowReader {
                 && partition.memory().fitsPipeline(page)
                 && log.readAhead(end, pageSizer.records(), pageSizer.bytes(), partition.platform());
         front = admission.admit(page, mode);
+        furthest = Math.max(furthest, front);
         lastWasFull = isFullPage && front == end && mode == Mode.FILL;
         if (front < end && mode == Mode.FILL) {
             // The filter has run out of time, and the rest of the page is read again.
@@ -452,6 +471,12 @@ final class WindowReader {
         window.evict(entity).forEach(skipped::skipEntity);
     }
 
+    /** Drops the waiting events of a failed record's entity and tenant from the window, until they can run again. */
+    void evictTenant(LogRecord failed) {
+        evict(failed.entityNo());
+        window.evictTenant(SkippedRecords.tenantOf(failed)).forEach(skipped::skipTenant);
+    }
+
     /** Drops all waiting events, so that they are read again. */
     void unload() {
         window.evictAll();
@@ -465,6 +490,7 @@ final class WindowReader {
         log.reset();
         retryTracker.clear();
         window.clear();
+        furthest = 0;
         unload();
     }
 

@@ -45,6 +45,7 @@ public final class Call {
 
     long failedSequence;
     boolean keepsOrder;
+    boolean holdsTenant;
 
     /** The failing tenant whose first attempts the call has, if any. */
     @Nullable
@@ -77,6 +78,11 @@ public final class Call {
     /** Returns whether the call passes only the events of failing entities. */
     public boolean keepsOrder() {
         return keepsOrder;
+    }
+
+    /** Returns whether the call has failed, and the later events of the culprit's tenant must wait for it. */
+    public boolean holdsTenant() {
+        return holdsTenant;
     }
 
     public boolean isRetry() {

@@ -11,6 +11,7 @@ import dev.fanout.internal.failure.CallBudget.Evidence;
 import dev.fanout.internal.failure.CallBudget.Turn;
 import dev.fanout.internal.failure.FailurePolicy;
 import dev.fanout.internal.failure.RetryTracker;
+import dev.fanout.internal.store.Cursors.ParkedRecord;
 import dev.fanout.internal.store.Platform;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -35,6 +36,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>An <em>ordered</em> child gets a tenant's events in log order, and only a failing entity falls behind. Its retry waits
  * for the earlier events that were rolled back with it.
+ *
+ * <p>While an event {@linkplain RetryTracker#holdsBack holds its tenant}, the reader keeps that tenant's later events out of the
+ * window. The first later event of the default tenant stays in it, and stops the first attempts of all tenants.
  *
  * <p>A thread {@linkplain #take takes} a call and {@linkplain #complete completes} it. If some of its events are not
  * settled then, their entities stay blocked until the worker has dealt with the failure and {@linkplain #release
@@ -170,7 +174,7 @@ public final class Dispatcher {
             budget.skipRetryPause();
         }
         budget.setOtherTenantWaits(nextBesideFailing() != null);
-        boolean hasFirst = window.ready.tenants() > 0;
+        boolean hasFirst = hasFirstAttempt();
         boolean yields = retryShare.isUsedUp(permits != Integer.MAX_VALUE, poolLimited, now)
                 && budget.next(hasFirst, false, now) == Turn.FIRST_ATTEMPT;
         return isBlocked() ? Turn.WAIT : budget.next(hasFirst, !yields && hasRetry(), now);
@@ -181,12 +185,30 @@ public final class Dispatcher {
         return next == null || isInLogOrder() || held != Hold.NONE ? null : next;
     }
 
+    private boolean hasFirstAttempt() {
+        return window.ready.tenants() > 0 && !waitsForHeldTenant();
+    }
+
+    private boolean waitsForHeldTenant() {
+        EntityQueue oldest = retryTracker.holdsTenants() ? window.ready.oldest() : null;
+        return oldest != null && isHeldBack(oldest);
+    }
+
+    private boolean isHeldBack(EntityQueue entity) {
+        Slot next = entity.waiting.peek();
+        return next != null
+                && next.order < ParkedRecord.OF_HISTORY
+                && retryTracker.holdsBack(entity.tenant, next.order);
+    }
+
     private boolean hasRetry() {
         return window.retries.stream().anyMatch(this::isInOrder);
     }
 
+    /** A retry MUST NOT wait for an event that waits for a held tenant, or such retries could leave no room for the one that holds. */
     private boolean isInOrder(EntityQueue entity) {
-        return !keepsOrder() || !window.overtakes(entity, isInLogOrder());
+        return !isHeldBack(entity)
+                && (!keepsOrder() || !window.overtakes(entity, isInLogOrder() && !waitsForHeldTenant()));
     }
 
     /** Returns whether the next call must have its tenant's oldest events, apart from those of failing entities. */
@@ -196,7 +218,8 @@ public final class Dispatcher {
 
     /** Returns whether tenants take no turns. */
     public boolean isInLogOrder() {
-        return logOrder.applies();
+        return logOrder.applies()
+                || (retryTracker.holdsTenants() && window.typesAccepted().mixDefaultTenant());
     }
 
     /** Parked entities take turns with the others, which hold the cursor back. */
@@ -264,7 +287,10 @@ public final class Dispatcher {
         trailingTenant = null;
         EntityQueue entity = window.ready.oldest();
         String tenant = entity != null && target.oneTenant() ? entity.tenant : null;
-        while (entity != null && (tenant == null || tenant.equals(entity.tenant)) && takeNext(call, entity, limit)) {
+        while (entity != null
+                && (tenant == null || tenant.equals(entity.tenant))
+                && !isHeldBack(entity)
+                && takeNext(call, entity, limit)) {
             window.unqueue(entity);
             window.queue(entity);
             entity = window.ready.oldest();
@@ -328,15 +354,15 @@ public final class Dispatcher {
         boolean pauses = FailurePolicy.pausesPartition(failure);
         boolean awaits = call.awaited() != null;
         Hold hold = failure == null || awaits ? Hold.NONE : holdOf(call, result, failure);
-        boolean holds = hold != Hold.NONE;
+        call.holdsTenant = hold == Hold.TENANT;
+        boolean holds = hold != Hold.NONE && !call.holdsTenant;
         Evidence evidence = failure == null || pauses || holds || awaits ? Evidence.NONE : evidenceOf(first, failure);
         synchronized (window) {
             long now = platform.nanoTime();
             if (failure == null || !target.rollsBack()) {
                 window.acknowledge(call, result.outcomes(), Map.of());
             }
-            held = call.settled == 0 && failure == null ? held : hold;
-            holding.settled(call);
+            held = call.settled == 0 && failure == null ? held : holds ? hold : Hold.NONE;
             boolean succeeded = recordSuccesses(call, result.outcomes());
             if (succeeded) {
                 budget.targetSucceeded();
@@ -344,7 +370,10 @@ public final class Dispatcher {
             }
             evidence = failure == null && succeeded ? Evidence.SUCCESS : evidence;
             boolean othersWait = window.ready.entities() > 0 || call.entities.size() > 1;
-            if (!logOrder.isStrict()) {
+            if (call.holdsTenant || retryTracker.holdsTenants()) {
+                // A sample could pass the event that waits for a held tenant.
+                sampling.reset();
+            } else if (!logOrder.isStrict()) {
                 sampling.ended(call, succeeded, evidence == Evidence.FAILURE, othersWait, now);
             }
             if (evidence == Evidence.FAILURE && !call.isRetry()) {
@@ -366,7 +395,7 @@ public final class Dispatcher {
                 failed.add(hold(call, result, failure, pauses));
             } else {
                 call.failedSequence = retryTracker.health().nextFailureSequence();
-                pausing += pauses ? 1 : 0;
+                pausing += pauses || call.holdsTenant ? 1 : 0;
                 failed.add(new Call.Failure(call, failure, findCulprit(call, result, pauses), pauses));
             }
             if (!succeeded || !call.isRetry()) {
@@ -391,9 +420,7 @@ public final class Dispatcher {
     /** An entity that is parked stays parked. */
     private Hold holdOf(Call call, DeliveryResult result, Outcome failure) {
         Slot slot = call.slots.get(result.acknowledged());
-        boolean isCulprit = call.slots.size() == 1 || !result.failedAsWhole();
-        Hold hold = holding.judge(failure, slot.record.event(), isCulprit, platform.nanoTime());
-        return slot.isRedelivery() ? Hold.NONE : hold;
+        return slot.isRedelivery() ? Hold.NONE : holding.judge(failure, slot.record.event());
     }
 
     /** A parked event that fails as before says nothing about the target. */
@@ -457,7 +484,7 @@ public final class Dispatcher {
         if (call.slots.size() == 1 || (!result.failedAsWhole() && call.settled == index)) {
             heldAttempts = attempt(call, slot.record.event());
             heldEvent = slot.record.event().id();
-            if (held == Hold.JOIN) {
+            if (isHeldByJoin()) {
                 // After earlier failures that held nothing, samples and the entity's own backoff would let events pass.
                 sampling.reset();
                 retryTracker.drop(slot.record.entityNo());
@@ -479,9 +506,9 @@ public final class Dispatcher {
         return event.id().equals(heldEvent) ? heldAttempts : 0;
     }
 
-    /** Returns whether the last failure holds the partition of a child that joins entities, and is no outage of the database. */
+    /** Returns whether the last failure holds the partition of a child that joins entities. */
     public boolean isHeldByJoin() {
-        return held == Hold.JOIN;
+        return held == Hold.JOIN || held == Hold.OUTAGE;
     }
 
     /** Removes and returns a call that has failed, or null. The caller MUST release it. */
@@ -500,7 +527,7 @@ public final class Dispatcher {
         synchronized (window) {
             window.release(failure.call());
             running--;
-            pausing -= failure.pausesPartition() ? 1 : 0;
+            pausing -= failure.pausesPartition() || failure.call().holdsTenant ? 1 : 0;
             then.run();
         }
     }
@@ -536,9 +563,7 @@ public final class Dispatcher {
             if (turn(now) != Turn.WAIT) {
                 return 0;
             }
-            return isBlocked()
-                    ? Long.MAX_VALUE
-                    : Math.max(1, budget.nextTurnIn(window.ready.tenants() > 0, hasRetry(), now));
+            return isBlocked() ? Long.MAX_VALUE : Math.max(1, budget.nextTurnIn(hasFirstAttempt(), hasRetry(), now));
         }
     }
 

@@ -319,6 +319,17 @@ public final class Window {
         return evicted;
     }
 
+    /** Drops a tenant's waiting events, apart from parked ones, and returns them. No call may be running. */
+    public synchronized List<LogRecord> evictTenant(String tenant) {
+        List<LogRecord> evicted = new ArrayList<>();
+        for (EntityQueue entity : List.copyOf(entities.values())) {
+            if (entity.tenant.equals(tenant) && entity.redeliveredVersion == 0) {
+                evicted.addAll(evict(entity.entityNo));
+            }
+        }
+        return evicted;
+    }
+
     /** Drops all waiting events. */
     public synchronized void evictAll() {
         List.copyOf(entities.keySet()).forEach(this::evict);

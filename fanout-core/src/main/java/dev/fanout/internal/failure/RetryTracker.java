@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.failure;
 
+import dev.fanout.EntityRef;
 import dev.fanout.Outcome;
 import dev.fanout.Settings;
 import dev.fanout.internal.failure.FailureState.Fact;
@@ -9,6 +10,7 @@ import dev.fanout.internal.runtime.Backoff;
 import dev.fanout.internal.store.Erasures;
 import dev.fanout.internal.store.LogRecord;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -17,10 +19,12 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Tracks the failing entities of a partition. Each is retried with backoff until it succeeds or is poison by the
- * {@link PoisonRule}. Thread-safe. Callers hold their own locks, so this class MUST NOT call code that takes one.
+ * {@link PoisonRule}. An event that {@linkplain #holdTenant holds its tenant} does so for as long as it is tracked here, so a success,
+ * a discard, an erasure and an expiry all end the hold. Thread-safe. Callers hold their own locks, so this class MUST NOT call code that takes one.
  */
 public final class RetryTracker {
 
@@ -32,6 +36,9 @@ public final class RetryTracker {
     private final FailurePolicy policy;
     private final Map<Long, RetryState> failing = new HashMap<>();
 
+    /** The position of the first event that holds each tenant; null if {@link #failing} has changed since it was computed. */
+    private @Nullable Map<String, Long> heldTenants;
+
     /** MUST reference neither the record nor the exception: in an outage ever more entities fail. */
     private static final class RetryState {
         private final long firstFailedAt;
@@ -40,6 +47,7 @@ public final class RetryTracker {
         private long position;
         private long version;
         private boolean erased;
+        private @Nullable String heldTenant;
         private int attempts;
         private int countedFailures;
         private long retryAt;
@@ -73,6 +81,8 @@ public final class RetryTracker {
         state.position = record.position();
         state.version = record.event().version();
         state.erased = Erasures.covers(record.event());
+        state.heldTenant = null;
+        heldTenants = null;
         state.attempts++;
         childHealth.failed(record.entityNo());
         state.last = policy.stateOf(failure, state.attempts, state.countedFailures)
@@ -89,6 +99,43 @@ public final class RetryTracker {
         return state.attempts;
     }
 
+    /** Lets the failure that was just recorded hold the later events of its tenant. The caller MUST NOT park the entity. */
+    public synchronized void holdTenant(LogRecord record) {
+        Objects.requireNonNull(failing.get(record.entityNo())).heldTenant =
+                record.event().entity().tenant();
+        heldTenants = null;
+    }
+
+    public synchronized boolean holdsTenants() {
+        return !heldTenants().isEmpty();
+    }
+
+    /** Returns whether an earlier event holds the tenant. */
+    public synchronized boolean holdsTenant(String tenant, long position) {
+        return heldTenants().getOrDefault(tenant, Long.MAX_VALUE) < position;
+    }
+
+    /** Returns whether an event must wait for a held tenant. The default tenant may own shared entities, so it waits for any. */
+    public synchronized boolean holdsBack(String tenant, long position) {
+        return tenant.equals(EntityRef.DEFAULT_TENANT) && holdsTenants()
+                ? Collections.min(heldTenants().values()) < position
+                : holdsTenant(tenant, position);
+    }
+
+    private Map<String, Long> heldTenants() {
+        if (heldTenants != null) {
+            return heldTenants;
+        }
+        Map<String, Long> first = new HashMap<>();
+        for (RetryState state : failing.values()) {
+            if (state.heldTenant != null) {
+                first.merge(state.heldTenant, state.position, Math::min);
+            }
+        }
+        heldTenants = first;
+        return first;
+    }
+
     public ChildHealth health() {
         return childHealth;
     }
@@ -100,12 +147,15 @@ public final class RetryTracker {
     /** Records that an entity succeeded, in a call that began when {@link ChildHealth#failureSequence()} was {@code sequenceAtStart}. */
     public synchronized void succeeded(long entity, long sequenceAtStart) {
         childHealth.succeeded(sequenceAtStart);
-        failing.remove(entity);
+        if (failing.remove(entity) != null) {
+            heldTenants = null;
+        }
     }
 
     /** Stops tracking an entity without recording a success. */
     public synchronized void drop(long entity) {
         if (failing.remove(entity) != null) {
+            heldTenants = null;
             childHealth.dropped(entity);
         }
     }
@@ -243,5 +293,6 @@ public final class RetryTracker {
 
     public synchronized void clear() {
         failing.clear();
+        heldTenants = null;
     }
 }

@@ -56,7 +56,7 @@ public enum ProblemKind {
             Deliveries fail with an exception that points to the code or the event, such as a `NullPointerException`,
             a value too long for its column or an optimistic-lock conflict.
             The gauge `fanout_store_down` counts this kind too.
-            Remedy: Fix the handler or filter. fanout retries, and may park the event. A join holds its partition instead,
+            Remedy: Fix the handler or filter. fanout retries, and may park the event. A join holds its partition or the event's tenant instead,
             until the event succeeds or you give it up. If an event arrives
             [before the one that creates its parent row](guarantees.md#when-an-earlier-event-fails), let the handler insert the missing row."""),
     STUCK(Rule.ERROR, """
@@ -92,7 +92,7 @@ public enum ProblemKind {
             A read model that joins entities may be wrong, because an event [passed one of another entity
             type](guarantees.md#when-an-earlier-event-fails), or a repartition gave up a strict order. The cause names the
             first such event. The subject is `CHILD`, or `CHILD@N` for a later generation.
-            Remedy: Fix the failure, and rebuild the handler. Declare `joins(true)` to make other tenants' failures hold too,
+            Remedy: Fix the failure, and rebuild the handler. Declare `joins(true)` to make a violated foreign key hold too,
             `strictOrder` to let no event pass, or `joins(false)` if the child joins nothing."""),
     RETENTION_NEAR(Rule.WARNING, """
             A child or queue that declares `dropBehind` is about to lose an unread event, which has used 80% of the

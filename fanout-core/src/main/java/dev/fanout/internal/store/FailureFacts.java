@@ -29,7 +29,7 @@ public interface FailureFacts {
      *
      * @param retryIn the time until the partition's next retry; zero if that is due, or the call hangs
      * @param suspect whether no other entity of the partition fails, and the failure is not expected to end by itself
-     * @param holds whether the partition's later events wait for this one
+     * @param holds whether the later events of the partition or the tenant wait for this one
      */
     record FailedEvent(EntityRef entity, String type, long version, Duration retryIn, boolean suspect, boolean holds) {
 
@@ -37,7 +37,7 @@ public interface FailureFacts {
             this(entity, type, version, retryIn, suspect, false);
         }
 
-        /** Returns whether the event holds its partition, and probably does so until an operator acts. */
+        /** Returns whether the event holds its partition or its tenant, and probably does so until an operator acts. */
         public boolean needsOperator() {
             return holds && suspect;
         }

@@ -52,11 +52,7 @@ final class DispatchFixture {
                 new CallSizePolicy(memory, true, now),
                 new CallBudget(threads, settings, now),
                 new HoldPolicy(
-                        FailurePolicy.of(null, settings),
-                        () -> EntityOrder.NONE,
-                        new EntityTypes(),
-                        () -> true,
-                        settings),
+                        FailurePolicy.of(null, settings), () -> EntityOrder.NONE, new EntityTypes(), () -> true, false),
                 new LogOrder(false, () -> false),
                 new RetryTracker(new ChildHealth(), settings, backoff, FailurePolicy.of(null, settings)),
                 platform,

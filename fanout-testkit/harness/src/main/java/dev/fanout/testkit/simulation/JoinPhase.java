@@ -30,12 +30,12 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Values orders at their product's price of the moment, in a transactional child. The products belong to the default tenant, and the
- * orders to one or several tenants. The database fails, a pool times out or a table is locked beyond the handler's timeout, while
+ * Values orders at their product's price of the moment, in a transactional child. The orders belong to one or several tenants, and
+ * the products to the default tenant or to the order's. The database fails, a pool times out or a table is locked beyond the handler's timeout, while
  * owners die and the child is rebuilt. The child must end equal to the model.
  *
- * <p>Poison events, which later heal, fail in the handler, its decoder or its filter, and must change nothing either. An inferred join
- * gets them only for products, unless all orders belong to the default tenant.
+ * <p>Poison events, which later heal, fail in the handler, its decoder or its filter, and must change nothing either. They belong to
+ * one tenant or to all. At the end, one tenant's price fails: its orders must wait, and in an inferred join the others must not.
  *
  * <p>For half of the seeds, events also fail in the ways that let others pass. The child must then equal the model or have a warning,
  * and a rebuild must end both. The same holds if its filter suggests one entity type and it declares no join, because a new owner then
@@ -51,6 +51,10 @@ final class JoinPhase {
             List.of(EntityRef.DEFAULT_TENANT),
             List.of("a", "b", "c"),
             List.of("a", "a", "a", "b", EntityRef.DEFAULT_TENANT));
+
+    /** The owner of each product, by its number. */
+    private static final List<String> OWNERS =
+            List.of(EntityRef.DEFAULT_TENANT, EntityRef.DEFAULT_TENANT, "a", "b", "c");
 
     /** The batch size of a slow child, so that a few dozen events fill its window and the reader reads ahead. */
     private static final int SMALL_BATCH = 16;
@@ -83,6 +87,9 @@ final class JoinPhase {
     private final boolean declaresJoin;
     private final List<String> tenants;
 
+    /** How many of four events concern a product of the default tenant, instead of their own tenant's. */
+    private final int sharedOfFour;
+
     /** The duration of the handler's statement in nanoseconds, or 0 if the child is fast. */
     private final long statementNanos;
 
@@ -97,6 +104,7 @@ final class JoinPhase {
     private long poisonUntil;
     private Poison poison = Poison.HANDLER;
     private String poisonType = "";
+    private String poisonTenant = "";
     private long failingUntil;
     private String failingType = "";
     private Outcome failure = Outcome.applied();
@@ -118,6 +126,7 @@ final class JoinPhase {
         this.declaresJoin = random.nextInt(3) == 0;
         this.tenants = TENANTS.get(random.nextInt(TENANTS.size()));
         this.statementNanos = random.nextInt(4) == 0 ? random.nextLong(SECOND / 20, SECOND / 2) : 0;
+        this.sharedOfFour = List.of(0, 1, 4).get(random.nextInt(3));
         this.downUntil = scheduler.now();
         this.failingUntil = scheduler.now();
         this.poisonUntil = scheduler.now();
@@ -145,6 +154,8 @@ final class JoinPhase {
             }
             pass(Math.max(0, Math.max(Math.max(downUntil, poisonUntil), failingUntil) - scheduler.now()));
             awaitDelivery(api);
+            failOneTenant(api);
+            awaitDelivery(api);
             boolean mayWarn = hasOtherFailures || (filterSuggestsOneType && !declaresJoin);
             expect(mayWarn || !hasWarning(api), "outages and poison events break no order");
             if (hasWarning(api)) {
@@ -159,6 +170,33 @@ final class JoinPhase {
         }
     }
 
+    private void failOneTenant(Fanout<MemoryTransaction> api) {
+        poisonUntil = Long.MAX_VALUE;
+        poison = Poison.values()[random.nextInt(Poison.values().length)];
+        poisonType = "product";
+        poisonTenant = "a";
+        append(api, true, "a", OWNERS.indexOf("a"));
+        String waiting = append(api, false, "a", OWNERS.indexOf("a"));
+        pass(random.nextLong(20 * SECOND));
+        if (random.nextBoolean()) {
+            restart();
+        }
+        append(api, true, "b", OWNERS.indexOf("b"));
+        String passing = append(api, false, "b", OWNERS.indexOf("b"));
+        for (int i = 0; i < 40 && !declaresJoin && !isValued(passing); i++) {
+            pass(3 * SECOND);
+        }
+        expect(declaresJoin || isValued(passing), "other tenants pass a held one");
+        expect(filterSuggestsOneType || !isValued(waiting), "a held tenant's order waits for its price");
+        poisonUntil = scheduler.now();
+    }
+
+    private boolean isValued(String order) {
+        try (MemoryTransaction tx = database.begin()) {
+            return tx.get(order).isPresent();
+        }
+    }
+
     /** Prices are rare in some backlogs, so that tenants take turns before the reader finds the first one. */
     private void appendBacklog(Fanout<MemoryTransaction> api) {
         int ordersPerPrice = random.nextBoolean() ? 2 : 2 * SMALL_BATCH;
@@ -168,18 +206,23 @@ final class JoinPhase {
     }
 
     private void append(Fanout<MemoryTransaction> api, boolean isPrice) {
+        String tenant = tenants.get(random.nextInt(tenants.size()));
+        append(api, isPrice, tenant, random.nextInt(4) < sharedOfFour ? random.nextInt(2) : OWNERS.indexOf(tenant));
+    }
+
+    /** Returns the id of the product or the order. */
+    private String append(Fanout<MemoryTransaction> api, boolean isPrice, String tenant, int product) {
         int n = appended++;
-        int product = random.nextInt(2);
+        String id = isPrice ? "p" + product : "o" + n;
         Append append = isPrice
-                ? Append.to("product", "p" + product).event("order.priced", n)
-                : Append.to(new EntityRef(tenants.get(random.nextInt(tenants.size())), "order", "o" + n))
-                        .event("order.placed", product);
+                ? Append.to(new EntityRef(OWNERS.get(product), "product", id)).event("order.priced", n)
+                : Append.to(new EntityRef(tenant, "order", id)).event("order.placed", product);
         try (MemoryTransaction tx = database.begin()) {
             api.append(tx, append);
             tx.commit();
         }
-        model.put(
-                isPrice ? "p" + product : "o" + n, isPrice ? String.valueOf(n) : model.getOrDefault("p" + product, ""));
+        model.put(id, isPrice ? String.valueOf(n) : model.getOrDefault("p" + product, ""));
+        return id;
     }
 
     private void disturb(Fanout<MemoryTransaction> api) {
@@ -204,15 +247,17 @@ final class JoinPhase {
         } else if (choice == 7 && hasOtherFailures) {
             parkPriceAndDeployFix(api);
         } else if (choice == 8 || choice == 9) {
-            boolean holdsAll = declaresJoin || tenants.equals(List.of(EntityRef.DEFAULT_TENANT));
             poisonUntil = until;
             poison = Poison.values()[random.nextInt(Poison.values().length)];
-            poisonType = holdsAll ? List.of("product", "order", "").get(random.nextInt(3)) : "product";
+            poisonType = List.of("product", "order", "").get(random.nextInt(3));
+            poisonTenant = random.nextBoolean() ? "" : tenants.get(random.nextInt(tenants.size()));
         }
     }
 
     private boolean isPoison(Event event) {
-        return scheduler.now() < poisonUntil && event.entity().type().startsWith(poisonType);
+        return scheduler.now() < poisonUntil
+                && event.entity().type().startsWith(poisonType)
+                && event.entity().tenant().startsWith(poisonTenant);
     }
 
     private boolean accepts(Event event) {
@@ -374,7 +419,8 @@ final class JoinPhase {
                     Invariant.APPEND_ORDER,
                     "expected that " + expectation + ": otherFailures=" + hasOtherFailures + " filterSuggestsOneType="
                             + filterSuggestsOneType + " declaresJoin=" + declaresJoin + " tenants=" + tenants
-                            + " statementNanos=" + statementNanos + " failure=" + scheduler.failure());
+                            + " sharedOfFour=" + sharedOfFour + " statementNanos=" + statementNanos + " failure="
+                            + scheduler.failure());
         }
     }
 }

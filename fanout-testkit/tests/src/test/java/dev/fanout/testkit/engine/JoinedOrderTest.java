@@ -67,8 +67,8 @@ class JoinedOrderTest extends VirtualScene {
     }
 
     @ParameterizedTest
-    @CsvSource({"statement, true", "pool, true", "lostConnection, false", "http, false"})
-    void a_timeout_of_another_tenant_holds_the_partition_only_if_it_is_the_databases(String kind, boolean holds) {
+    @ValueSource(strings = {"statement", "pool", "lostConnection", "http"})
+    void any_timeout_holds_its_tenant(String kind) {
         start(child -> child);
         fail(
                 "p1",
@@ -81,8 +81,8 @@ class JoinedOrderTest extends VirtualScene {
         send("acme", "p1", "o1");
         time.pass(MINUTE);
 
-        assertThat(seen()).isEqualTo(holds ? List.of() : List.of("o1"));
-        assertThat(warnings()).hasSize(holds ? 0 : 1);
+        assertThat(seen()).isEmpty();
+        assertThat(warnings()).isEmpty();
     }
 
     @ParameterizedTest
@@ -197,7 +197,7 @@ class JoinedOrderTest extends VirtualScene {
     @Test
     void a_child_that_joins_nothing_keeps_flowing_and_loses_its_stored_warning() {
         start(child -> child);
-        fail("p1", new IllegalStateException("a bug"));
+        fail("p1", new SQLException("no parent", "23503"));
         send("acme", "p1", "o1");
         time.pass(MINUTE);
         assertThat(warnings().get(0).remedy())

@@ -159,41 +159,29 @@ class JoiningChildTest extends VirtualScene {
     }
 
     @Test
-    void the_hold_of_another_tenant_ends_after_its_limit_and_applies_once_per_outage() {
+    void the_hold_of_another_tenant_has_no_limit() {
         start(child -> child);
         failure = event -> event.entity().type().equals("product") ? new SQLException("typing error", "42703") : null;
         sendFor("acme", "p1", "o1");
-        time.pass(MINUTE.multipliedBy(17));
-        assertThat(seen()).containsExactly("o1");
-
-        sendFor("acme", "p2", "o2");
-        time.pass(SECOND.multipliedBy(5));
-        assertThat(seen()).containsExactly("o1", "o2");
-        assertThat(warnings()).singleElement().asString().contains("order/o1 version 1", "product/p1 version 1");
+        sendFor("bolt", "o2");
+        time.pass(HOUR);
+        assertThat(seen()).containsExactly("o2");
+        assertThat(fanout.children().parked(CHILD)).isEmpty();
 
         recover();
-        fail("p3", new SQLException("another migration", "42703"));
-        sendFor("acme", "p3", "o3");
-        time.pass(MINUTE);
-        assertThat(seen()).doesNotContain("o3");
+        assertThat(seen()).containsExactly("o2", "p1", "o1");
+        assertThat(warnings()).isEmpty();
     }
 
     @ParameterizedTest
-    @CsvSource({
-        "joining, 23503, true",
-        "joining, 22P02, true",
-        "joining, 0A000, true",
-        "joining, '', true",
-        "concurrent, 42P01, false",
-        "noRetry, 42P01, true"
-    })
-    void other_failures_of_another_tenant_and_other_children_keep_flowing(String kind, String state, boolean warns) {
+    @CsvSource({"joining, 23503, true", "concurrent, 42P01, false", "noRetry, 42P01, true"})
+    void a_foreign_key_a_rejection_and_other_children_keep_flowing(String kind, String state, boolean warns) {
         start(child -> switch (kind) {
             case "concurrent" -> child.concurrency(2);
             case "noRetry" -> child.noRetryOn(SQLException.class);
             default -> child;
         });
-        fail("p1", state.isEmpty() ? new IllegalStateException("a bug") : new SQLException("refused", state));
+        fail("p1", new SQLException("refused", state));
         sendFor("acme", "p1", "o1");
         time.pass(SECOND.multipliedBy(5));
 
@@ -244,7 +232,7 @@ class JoiningChildTest extends VirtualScene {
     @Test
     void an_event_of_the_same_type_or_of_another_tenant_passes_without_a_warning() {
         start(child -> child);
-        fail("o1", new IllegalStateException("a bug"));
+        fail("o1", new SQLException("no parent", "23503"));
         sendFor("acme", "o1", "o2");
         sendFor("bolt", "p1");
         time.pass(MINUTE);
@@ -402,7 +390,7 @@ class JoiningChildTest extends VirtualScene {
         assertThat(seen()).hasSize(3_000);
     }
 
-    /** Each call takes 50 ms. With a tenant of their own, the failing rows also fill the window. The default tenant's would hold. */
+    /** Each call takes 50 ms. With a tenant of their own, the failing rows also fill the window. The default tenant's would hold, and its orders would wait for a held tenant. */
     @ParameterizedTest
     @CsvSource({"default, 1000, 130", "acme, 1000, 190", "acme, 5000, 190"})
     void healthy_events_pass_an_import_that_violates_a_constraint(String tenant, int rows, int least) {
@@ -414,7 +402,7 @@ class JoiningChildTest extends VirtualScene {
         sendFor(tenant, ids("bad", rows));
         for (int n = 0; n < 195; n++) {
             String id = "o" + n;
-            time.schedule(Duration.ofMillis(200L * n), () -> send(id));
+            time.schedule(Duration.ofMillis(200L * n), () -> sendFor(tenant.equals("acme") ? "bolt" : tenant, id));
         }
         time.pass(SECOND.multipliedBy(40));
 

@@ -91,10 +91,7 @@ final class Joins {
         return typed;
     }
 
-    /**
-     * Fails an event once, and each with its own SQLState. A second failure in one outage could come after the short {@code
-     * undecidedFor} has ended the hold.
-     */
+    /** Fails an event once, and each with its own SQLState. */
     private void loseTableSometimes(Event event) {
         if (event.payload().as(Sales.Change.class).ordinal() % 31 == 5
                 && attempts.merge(event.id() + "/joined/" + event.replayed(), 1, Integer::sum) == 1) {

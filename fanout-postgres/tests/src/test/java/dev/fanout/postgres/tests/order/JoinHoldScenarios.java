@@ -154,7 +154,10 @@ abstract class JoinHoldScenarios<T> {
         "inferred, default, listed, true",
         "true, default, listed, true",
         "inferred, default, foreignKey, true",
-        "inferred, acme, bug, true"
+        "inferred, acme, foreignKey, true",
+        "inferred, acme, park, true",
+        "false, acme, bug, false",
+        "maxAttempts, acme, bug, true"
     })
     void other_entities_pass(String joins, String tenant, String cause, boolean warns) throws Exception {
         start(child -> declared(joins).apply(child.noRetryOn(ArithmeticException.class)));
@@ -167,6 +170,98 @@ abstract class JoinHoldScenarios<T> {
         assertThat(problems())
                 .filteredOn(problem -> problem.kind().equals("order_broken"))
                 .allSatisfy(problem -> assertThat(problem.remedy()).contains("joins(true)", "joins = \"true\""));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"bug", "decoder", "filter"})
+    void a_tenant_waits_while_others_continue_also_after_a_restart(String cause) throws Exception {
+        start(child -> child.filter("accepts"));
+        fail("c1", cause);
+        send("acme", "s0", "c1", "s1");
+        awaitWritten("s0");
+        send("bolt", "s2");
+
+        awaitWritten("s0", "s2");
+        assertThat(awaitError("acme/customer/c1 version 1").remedy()).contains("that tenant", "--event-version 1");
+        start(child -> child.filter("accepts"));
+        send("acme", "s3");
+        send("bolt", "s4");
+        awaitWritten("s0", "s2", "s4");
+        awaitMoreFailures("c1");
+        assertThat(node.children().parked(CHILD)).isEmpty();
+
+        heal();
+        awaitWritten("s0", "s2", "s4", "c1", "s1", "s3");
+        soon().untilAsserted(() -> assertThat(problems()).isEmpty());
+    }
+
+    @Test
+    void a_tenant_stays_held_after_a_takeover() throws Exception {
+        start(declared("inferred"));
+        fail("c1", "bug");
+        send("acme", "c1", "s1");
+        awaitMoreFailures("c1");
+        Fanout<T> first = node;
+        try (first) {
+            node = null;
+            start(declared("inferred"));
+        }
+        send("bolt", "s2");
+        awaitMoreFailures("c1");
+        awaitWritten("s2");
+
+        heal();
+        awaitWritten("s2", "c1", "s1");
+    }
+
+    @Test
+    void an_event_of_the_default_tenant_waits_for_every_held_tenant_and_holds_the_others() throws Exception {
+        start(declared("inferred"));
+        fail("c1", "bug");
+        fail("c2", "bug");
+        send("acme", "c1", "s1");
+        send("bolt", "c2", "s2");
+        send("cato", "s3");
+        send(DEFAULT, "c4");
+        send("cato", "s4");
+        awaitMoreFailures("c2");
+        awaitWritten("s3");
+
+        failures.remove("c2");
+        awaitWritten("s3", "c2", "s2");
+        awaitMoreFailures("c1");
+        assertThat(written()).hasSize(3);
+
+        heal();
+        awaitWritten("s3", "c2", "s2", "c1", "s1", "c4", "s4");
+        soon().untilAsserted(() -> assertThat(problems()).isEmpty());
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"live", "rebuild"})
+    void a_discard_releases_a_tenant_up_to_its_next_failure(String where) throws Exception {
+        start(declared("inferred"));
+        if (where.equals("rebuild")) {
+            send("acme", "c1", "s1", "c2", "s2");
+            awaitWritten("c1", "s1", "c2", "s2");
+        }
+        fail("c1", "bug");
+        fail("c2", "bug");
+        if (where.equals("rebuild")) {
+            node.rebuilds().start(CHILD);
+        } else {
+            send("acme", "c1", "s1", "c2", "s2");
+        }
+        awaitError("customer/c1 version 1");
+        assertThat(written()).isEmpty();
+
+        assertThat(node.children().discardEvent(CHILD, new EntityRef("acme", "customer", "c1"), 1, PATIENCE))
+                .isEqualTo(DiscardResult.DISCARDED);
+        awaitError("customer/c2 version 1");
+        assertThat(written()).containsExactly("s1");
+
+        heal();
+        awaitWritten("s1", "c2", "s2");
     }
 
     @Test

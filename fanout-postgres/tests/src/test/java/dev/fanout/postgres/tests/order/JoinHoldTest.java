@@ -51,6 +51,20 @@ class JoinHoldTest extends JoinHoldScenarios<Connection> {
         awaitWritten("customer", "s1", "s2");
     }
 
+    @Test
+    @Tag("core")
+    void the_sales_of_a_tenant_wait_for_its_customer_while_another_tenant_continues() throws Exception {
+        start(child -> child);
+        send("acme", "customer", "s0", "s1", "s2", "s3", "s4", "s5", "s6", "s7", "s8", "s9");
+        send("bolt", "sb");
+
+        awaitWritten("sb");
+        assertThat(awaitError("acme/customer/customer version 1").cause()).contains("too long");
+
+        database.execute("alter table written alter id type text");
+        awaitWritten("sb", "customer", "s0", "s1", "s2", "s3", "s4", "s5", "s6", "s7", "s8", "s9");
+    }
+
     @Override
     Store<Connection> connect() {
         return PostgresStore.of(pool);

@@ -54,6 +54,7 @@ class JoinedTimeoutTest {
     private final TestDatabase database;
     private final HikariDataSource pool;
     private final AtomicInteger failures = new AtomicInteger();
+    private final AtomicInteger priceCalls = new AtomicInteger();
     private final CompletableFuture<Boolean> released = new CompletableFuture<>();
     private Fanout<Connection> fanout;
     private volatile Step beforePrice = tx -> {};
@@ -94,7 +95,7 @@ class JoinedTimeoutTest {
     }
 
     @Test
-    void a_second_pool_that_times_out_holds_the_partition() throws Exception {
+    void a_second_pool_that_times_out_holds_its_tenant() throws Exception {
         start(Handler.THROWS, Settings.defaults());
         try (HikariDataSource second = database.pool(1)) {
             Connection taken = second.getConnection();
@@ -111,7 +112,7 @@ class JoinedTimeoutTest {
 
     @ParameterizedTest
     @EnumSource
-    void a_second_pool_that_is_full_until_the_interrupt_holds_the_partition(Handler handler) throws Exception {
+    void a_second_pool_that_is_full_until_the_interrupt_holds_its_tenant(Handler handler) throws Exception {
         start(handler, Settings.defaults());
         try (HikariDataSource second = database.pool(1)) {
             Connection taken = second.getConnection();
@@ -126,29 +127,29 @@ class JoinedTimeoutTest {
     }
 
     @Test
-    void such_an_exception_without_a_timeout_holds_nothing() throws Exception {
+    void such_an_exception_without_a_timeout_holds_its_tenant() throws Exception {
         start(Handler.THROWS, Settings.defaults());
         beforePrice = tx -> {
             throw new SQLException("interrupted by the application", new InterruptedException());
         };
         sell(1);
 
-        assertOrderPassesWithWarning();
+        assertOrderWaits();
     }
 
     @Test
-    void a_call_that_hangs_outside_the_database_holds_nothing() throws Exception {
+    void a_call_that_hangs_outside_the_database_holds_its_tenant() throws Exception {
         start(Handler.THROWS, Settings.defaults());
         beforePrice = tx -> released.get();
         sell(1);
 
-        assertOrderPassesWithWarning();
+        assertOrderWaits();
     }
 
     /** The first statement gets the server's reason for ending the session, and the next finds a closed connection. */
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void a_call_that_ignores_the_interrupt_until_it_has_lost_its_connection_holds_nothing(boolean checksConnection)
+    void a_call_that_ignores_the_interrupt_until_it_has_lost_its_connection_holds_its_tenant(boolean checksConnection)
             throws Exception {
         start(Handler.THROWS, Settings.defaults().leaseLength(Duration.ofSeconds(6)));
         beforePrice = tx -> {
@@ -159,7 +160,7 @@ class JoinedTimeoutTest {
         };
         sell(1);
 
-        assertOrderPassesWithWarning();
+        assertOrderWaits();
         assertThat(failures).as("statements on a lost connection").hasPositiveValue();
     }
 
@@ -189,17 +190,17 @@ class JoinedTimeoutTest {
         assertThat(fanout.status().problems()).isEmpty();
     }
 
-    private void assertOrderPassesWithWarning() {
-        await().atMost(Engines.PATIENCE).until(() -> !rows().isEmpty());
-        assertThat(rows()).containsExactly("1=0");
-        assertThat(fanout.status().problems()).extracting(Status.Problem::kind).contains("order_broken");
+    private void assertOrderWaits() {
+        await().atMost(Engines.PATIENCE).until(() -> priceCalls.get() >= 3 || !rows().isEmpty());
+        assertThat(rows()).as("orders that passed their price").isEmpty();
+        assertThat(fanout.status().problems()).extracting(Status.Problem::kind).doesNotContain("order_broken");
     }
 
     private List<String> rows() {
         return database.column("select id || '=' || cents from valued order by id");
     }
 
-    /** Appends prices from 1 cent, each followed by an order whose id is that price. Any failure in the default tenant would hold. */
+    /** Appends prices from 1 cent, each followed by an order whose id is that price. */
     private void sell(int orders) throws Exception {
         for (int cents = 1; cents <= orders; cents++) {
             List<Append> sale = List.of(
@@ -261,6 +262,7 @@ class JoinedTimeoutTest {
         int cents = event.payload().as(Integer.class);
         try {
             if (event.entity().type().equals("product")) {
+                priceCalls.incrementAndGet();
                 beforePrice.run(tx);
                 execute(tx, "update price set cents = " + cents);
             } else {

@@ -82,15 +82,22 @@ enum BrokenEngine {
     OUTAGE_NOT_HELD(
             "other entities pass an event of a joining child while its database fails",
             "dev.fanout.internal.dispatch.HoldPolicy",
-            "now - outage.began < longestNanos",
-            "false",
+            "ofDatabase ? Hold.OUTAGE : Hold.JOIN",
+            "ofDatabase ? Hold.NONE : Hold.JOIN",
             Use.APPEND_ORDER),
 
     POISON_NOT_HELD(
             "other entities pass a poison event of a joining child",
             "dev.fanout.internal.dispatch.HoldPolicy",
-            "mayBeNeeded && ",
-            "false && ",
+            "ofDatabase ? Hold.OUTAGE : Hold.JOIN",
+            "ofDatabase ? Hold.OUTAGE : Hold.NONE",
+            Use.APPEND_ORDER),
+
+    TENANT_NOT_HELD(
+            "a tenant's events pass its poison event in an inferred join",
+            "dev.fanout.internal.dispatch.HoldPolicy",
+            "return Hold.TENANT;",
+            "return Hold.NONE;",
             Use.APPEND_ORDER),
 
     BROKEN_ORDER_FORGOTTEN(

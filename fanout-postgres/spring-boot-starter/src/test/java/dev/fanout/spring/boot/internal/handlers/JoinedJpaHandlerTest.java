@@ -396,7 +396,7 @@ class JoinedJpaHandlerTest {
                             .map(order -> new Placed(order.id(), "acme"))
                             .toList());
             for (Placed order : orders("n", 30)) {
-                commit(context, List.of(order));
+                commit(context, List.of(new Placed(order.id(), "bolt")));
             }
 
             await().atMost(Applications.TIMEOUT).until(() -> database.number("select count(*) from amount") == 31);
