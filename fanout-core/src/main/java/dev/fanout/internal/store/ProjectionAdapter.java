@@ -4,7 +4,7 @@ package dev.fanout.internal.store;
 import dev.fanout.Generations;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.Executor;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -64,5 +64,5 @@ public interface ProjectionAdapter {
      *
      * @param background runs the work that may block, such as clearing a cache, because the caller must not wait
      */
-    default void storeReplaced(Executor background) {}
+    default void storeReplaced(Consumer<Runnable> background) {}
 }

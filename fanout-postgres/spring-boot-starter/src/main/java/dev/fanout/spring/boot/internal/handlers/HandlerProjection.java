@@ -19,7 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.concurrent.Executor;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** Calls the {@link FanoutHandler} methods with one name. It obtains their beans on first use. Thread-safe. */
@@ -106,7 +106,7 @@ sealed class HandlerProjection
     }
 
     @Override
-    public void storeReplaced(Executor background) {
+    public void storeReplaced(Consumer<Runnable> background) {
         if (generations != null) {
             generations.expireCaches(background);
         }
