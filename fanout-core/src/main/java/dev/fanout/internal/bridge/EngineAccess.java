@@ -109,8 +109,8 @@ public final class EngineAccess {
         /** Overrides {@link #impliedHistory}, before or after that call, for a child that the application wants at the tail. */
         void declineHistory(String child);
 
-        /** Names a stream of documents. Each of its readers must handle deletions, except for the partial children. */
-        void documents(String stream, List<String> partialChildren);
+        /** Refuses the start for a handler or consumer of this builder that breaks a rule. */
+        void requireMethod(RequiredMethod rule);
 
         /** Names the event types that a consumer of a queue has methods for. */
         void consumerTypes(String queue, Predicate<String> handles);
@@ -124,6 +124,15 @@ public final class EngineAccess {
         /** Sets the application's handlers. */
         void handlers(HandlerDeclarations handlers);
     }
+
+    /**
+     * The rule that a reader of a stream, or of one below it, with a method for the type {@code handled} also has one for {@code required}.
+     *
+     * @param exempt the names of the children that need no such method
+     * @param explanation the end of the refusal, with the consequence and the remedy
+     */
+    public record RequiredMethod(
+            String stream, String handled, String required, List<String> exempt, String explanation) {}
 
     /** Adds declarations that depend on all the others. */
     public interface Completion {

@@ -25,6 +25,7 @@ import dev.fanout.documents.internal.runtime.Transactions;
 import dev.fanout.documents.internal.sql.Keys;
 import dev.fanout.documents.internal.sql.Sql;
 import dev.fanout.internal.bridge.EngineAccess;
+import dev.fanout.internal.problem.RemedyText;
 import dev.fanout.jdbc.internal.OutsideTransactionConnectionSource;
 import dev.fanout.postgres.SqlFailedException;
 import java.sql.Connection;
@@ -577,7 +578,15 @@ public final class Documents {
                 s -> s.retention(CHANGES_RETENTION).history(HistoryPolicy.window(CHANGES_RETENTION));
         builder.stream(name(), s -> definition.stream.apply(s.entities(name()).history(HistoryPolicy.latest())));
         definition.partialChildren.forEach(EngineAccess.of(builder)::declineHistory);
-        EngineAccess.of(builder).documents(name(), definition.partialChildren);
+        EngineAccess.of(builder)
+                .requireMethod(new EngineAccess.RequiredMethod(
+                        name(),
+                        name() + ".saved",
+                        name() + ".deleted",
+                        definition.partialChildren,
+                        "so it would keep deleted and private documents. Add a method for that type, empty if it stores"
+                                + " nothing, or name it in partialChildren ("
+                                + RemedyText.property("fanout.documents", name()) + ".partial-children)"));
         builder.auditSource(name(), new DeclaredAuditSource(context));
         builder.stream(definition.changesStream(), temporary);
         builder.stream(definition.refreshesStream(), temporary);

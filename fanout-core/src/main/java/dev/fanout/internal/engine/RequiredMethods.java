@@ -6,25 +6,24 @@ import dev.fanout.Filter;
 import dev.fanout.StartRefusedException;
 import dev.fanout.StreamSpec;
 import dev.fanout.internal.bridge.EngineAccess;
-import dev.fanout.internal.problem.RemedyText;
+import dev.fanout.internal.bridge.EngineAccess.RequiredMethod;
 import dev.fanout.internal.upcast.Upcasters;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** Refuses a handler or consumer that has a method for saved documents, but would skip their deletions. */
-final class DocumentReaders {
+/** Refuses a handler or consumer that has a method for one event type, but lacks the one that a module requires with it. */
+final class RequiredMethods {
 
     private record Reader(String name, Predicate<String> handles) {}
 
-    private final Map<String, List<String>> partialChildren = new LinkedHashMap<>();
+    private final List<RequiredMethod> rules = new ArrayList<>();
     private final List<Reader> consumers = new ArrayList<>();
 
-    void addDocuments(String stream, List<String> partial) {
-        partialChildren.put(stream, partial);
+    void add(RequiredMethod rule) {
+        rules.add(rule);
     }
 
     void addConsumer(String queue, Predicate<String> handles) {
@@ -40,21 +39,19 @@ final class DocumentReaders {
                 readers.add(new Reader(child.name(), filter::passesType));
             }
         }
-        partialChildren.forEach((name, partial) -> {
+        for (RequiredMethod rule : rules) {
             for (Reader reader : readers) {
                 // Another process may declare a consumer's queue.
                 ChildSpec<?> child = children.get(reader.name());
-                if (!partial.contains(reader.name())
-                        && (child == null || carries(child.stream(), name, streams, children))
-                        && handles(reader, name + ".saved", upcasters)
-                        && !handles(reader, name + ".deleted", upcasters)) {
-                    throw new StartRefusedException("'" + reader.name() + "' handles '" + name + ".saved', but not '"
-                            + name + ".deleted', so it would keep deleted and private documents. Add a method for that"
-                            + " type, empty if it stores nothing, or name it in partialChildren ("
-                            + RemedyText.property("fanout.documents", name) + ".partial-children)");
+                if (!rule.exempt().contains(reader.name())
+                        && (child == null || carries(child.stream(), rule.stream(), streams, children))
+                        && handles(reader, rule.handled(), upcasters)
+                        && !handles(reader, rule.required(), upcasters)) {
+                    throw new StartRefusedException("'" + reader.name() + "' handles '" + rule.handled()
+                            + "', but not '" + rule.required() + "', " + rule.explanation());
                 }
             }
-        });
+        }
     }
 
     private static boolean handles(Reader reader, String type, Upcasters upcasters) {
@@ -66,15 +63,15 @@ final class DocumentReaders {
 
     private static boolean carries(
             @Nullable String stream,
-            String documents,
+            String source,
             Map<String, StreamSpec> streams,
             Map<String, ? extends ChildSpec<?>> children) {
         StreamSpec spec = stream == null ? null : streams.get(stream);
         return spec != null
-                && (spec.name().equals(documents)
-                        || spec.included().contains(documents)
+                && (spec.name().equals(source)
+                        || spec.included().contains(source)
                         || children.values().stream()
                                 .anyMatch(parent -> spec.name().equals(parent.target())
-                                        && carries(parent.stream(), documents, streams, children)));
+                                        && carries(parent.stream(), source, streams, children)));
     }
 }
