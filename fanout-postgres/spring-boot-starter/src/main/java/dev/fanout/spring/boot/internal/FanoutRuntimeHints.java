@@ -41,6 +41,7 @@ public final class FanoutRuntimeHints implements RuntimeHintsRegistrar {
             hints.resources().registerPattern("dev/fanout/postgres/" + folder + "/**");
         }
         hints.resources().registerPattern("dev/fanout/documents/sql/**");
+        hints.resources().registerPattern("dev/fanout/spring/boot/sql/**");
         for (Class<?> type : PROXIED) {
             hints.proxies().registerJdkProxy(type);
             hints.reflection().registerType(type, MemberCategory.INVOKE_PUBLIC_METHODS);
