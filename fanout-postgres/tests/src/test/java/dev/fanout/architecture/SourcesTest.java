@@ -98,7 +98,11 @@ class SourcesTest {
         assertThat(foreignInternals("fanout-postgres/spring-boot-starter"))
                 .filteredOn(name -> !name.startsWith("dev.fanout.spring."))
                 .containsOnly(
+                        "dev.fanout.jdbc.internal.SqlFiles",
                         "dev.fanout.jdbc.internal.ThreadTransaction",
+                        "dev.fanout.postgres.internal.jdbc.DirectConnections",
+                        "dev.fanout.postgres.internal.jdbc.SchemaName",
+                        "dev.fanout.postgres.internal.schema.HostedMigration",
                         "dev.fanout.internal.runtime.SanitizingLogger",
                         "dev.fanout.internal.runtime.Throwables",
                         "dev.fanout.documents.internal.definition.LoaderCall");
