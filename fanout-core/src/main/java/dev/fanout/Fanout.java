@@ -10,6 +10,7 @@ import dev.fanout.internal.admin.DefaultRateLimits;
 import dev.fanout.internal.admin.DefaultRebuilds;
 import dev.fanout.internal.admin.DefaultRepartition;
 import dev.fanout.internal.admin.EngineInternals;
+import dev.fanout.internal.admin.EntityFinder;
 import dev.fanout.internal.admin.EntityHistoryReader;
 import dev.fanout.internal.admin.Eraser;
 import dev.fanout.internal.admin.ProblemLogger;
@@ -808,6 +809,42 @@ public final class Fanout<T> implements AutoCloseable {
      */
     public Progress eraseTenant(String tenant) {
         return eraseTenant(tenant, progress -> {});
+    }
+
+    /**
+     * Lists the entities whose stored events, state or timers contain a value, such as a person's address or id. It changes
+     * nothing. <b>{@linkplain #erase Erasing} a hit deletes that whole entity everywhere,</b> not only the value.
+     *
+     * <p>Searches payloads and the application's headers as they are stored, without upcasters. That includes deleted entities,
+     * kept deletions, events without an id, and timers of entities that have no event yet. It does not search entity ids,
+     * idempotency keys, timers' keys or failure causes.
+     *
+     * <p>Reads the whole history, or the tenant's, in short transactions of at most 5,000 rows or about 2 MB. It may miss an
+     * append that commits meanwhile. This process need not declare or run anything. The value reaches no log, exception or
+     * table, and is masked in the statements' parameters, which the server may log.
+     *
+     * @param search the value, and where to search
+     * @param watcher receives the progress after each page, with an estimated total; an exception stops the search
+     * @return each entity once, in ascending order
+     * @throws FanoutException if the role may not read the tables {@code entity}, {@code event} and {@code timer}
+     * @throws StoreUnavailableException if the database is unreachable; call again
+     * @since 0.14.0
+     */
+    public List<EntityRef> findEntities(ValueSearch search, java.util.function.Consumer<? super Progress> watcher) {
+        return EntityFinder.find(
+                engine, Objects.requireNonNull(search, "search"), Objects.requireNonNull(watcher, "watcher"));
+    }
+
+    /**
+     * Lists the entities that contain a value, without reporting progress.
+     *
+     * @param search the value, and where to search
+     * @return each entity once, in ascending order
+     * @see #findEntities(ValueSearch, java.util.function.Consumer)
+     * @since 0.14.0
+     */
+    public List<EntityRef> findEntities(ValueSearch search) {
+        return findEntities(search, _ -> {});
     }
 
     /**

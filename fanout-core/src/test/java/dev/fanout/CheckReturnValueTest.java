@@ -22,7 +22,8 @@ class CheckReturnValueTest {
             LagLimits.class,
             Settings.class,
             StreamSpec.class,
-            Upcaster.class);
+            Upcaster.class,
+            ValueSearch.class);
 
     @Test
     void every_method_that_returns_a_copy_is_annotated() {

@@ -68,7 +68,7 @@ public final class Eraser {
     }
 
     /** An import that lost its stored position would start again, and bring the erased rows back. */
-    private static boolean isApplicationData(EntityRef entity) {
+    static boolean isApplicationData(EntityRef entity) {
         return !entity.type().equals(BaselineImport.TYPE);
     }
 

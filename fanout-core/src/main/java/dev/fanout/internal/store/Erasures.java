@@ -3,6 +3,7 @@ package dev.fanout.internal.store;
 
 import dev.fanout.EntityRef;
 import dev.fanout.Event;
+import dev.fanout.ValueSearch;
 import dev.fanout.internal.store.Layout.Attachment;
 import java.time.Duration;
 import java.util.Collection;
@@ -10,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /** Erases the data of entities. Every operation is one durable transaction, and can be repeated. */
 public interface Erasures {
@@ -101,6 +103,31 @@ public interface Erasures {
      * @return the entities
      */
     List<EntityRef> entities(String tenant, Optional<EntityRef> after, int limit);
+
+    /** Where a search continues. Only the store that returned it knows what the components mean. */
+    record SearchPosition(int part, long number, String major, String minor) {}
+
+    /**
+     * The result of {@link #search}.
+     *
+     * @param hits the entities that hold the value; one may occur several times, also on other pages
+     * @param done the units of work of this page
+     * @param total on the first page, an estimate of the units of all pages; otherwise 0
+     * @param next null after the last page
+     */
+    record SearchPage(
+            List<EntityRef> hits,
+            long done,
+            long total,
+            @Nullable SearchPosition next) {}
+
+    /**
+     * Searches a page of the timers, states and events. It writes nothing, and passes the value to no log or exception.
+     *
+     * @param after null for the first page
+     * @param limit the maximum number of rows to examine, whether or not they match
+     */
+    SearchPage search(ValueSearch search, @Nullable SearchPosition after, int limit);
 
     // Which children and queue instances may hold data of erased entities
 

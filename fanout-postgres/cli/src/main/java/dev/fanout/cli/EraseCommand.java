@@ -2,6 +2,8 @@
 package dev.fanout.cli;
 
 import dev.fanout.EntityRef;
+import dev.fanout.internal.bridge.EngineAccess;
+import dev.fanout.internal.store.Timers.Selection;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -34,10 +36,7 @@ final class EraseCommand implements Action {
         long entities;
         if (!all && type != null && id != null) {
             EntityRef entity = tenant.entity(type, id);
-            confirmation.require(
-                    session,
-                    "erase the state and the payloads of " + entity + ", which is at version "
-                            + TraceCommand.latestVersion(session, entity) + ". It cannot be undone");
+            confirmation.require(session, "erase " + describe(session, entity) + ". It cannot be undone");
             entities = session.fanout().erase(entity) ? 1 : 0;
         } else if (all && type == null && tenant.given != null) {
             String name = EntityRef.checkTenant(tenant.given);
@@ -60,5 +59,18 @@ final class EraseCommand implements Action {
                         Json.object("tenant", tenant.orDefault(), "entities", entities),
                         "Erased " + Text.entities(entities) + ". The children receive tombstones.");
         return Exit.OK;
+    }
+
+    /** Says what an erasure would remove. Fails if the entity has neither events nor timers. */
+    private static String describe(Session session, EntityRef entity) {
+        Selection timers = new Selection(Selection.Scope.ENTITY, entity.tenant(), entity.type(), entity.id());
+        if (session.fanout().history(entity, 0, 1).latestVersion() == 0
+                && !EngineAccess.of(session.fanout().inspect())
+                        .timers(timers, 1)
+                        .isEmpty()) {
+            return "the timers of " + entity + ", which has no events";
+        }
+        return "the state and the payloads of " + entity + ", which is at version "
+                + TraceCommand.latestVersion(session, entity);
     }
 }

@@ -2,6 +2,7 @@
 package dev.fanout.testkit.memory;
 
 import dev.fanout.EntityRef;
+import dev.fanout.ValueSearch;
 import dev.fanout.internal.store.Appends.EntityAppend;
 import dev.fanout.internal.store.Appends.NewEvent;
 import dev.fanout.internal.store.Appends.Route;
@@ -23,6 +24,7 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.function.BiFunction;
 import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
 
 /** Implements {@link Erasures} in memory, with one entity per transaction. */
 final class MemoryErasures implements Erasures {
@@ -91,6 +93,11 @@ final class MemoryErasures implements Erasures {
         erasures.add(
                 row.no(),
                 new ErasureRow(entity.tenant(), row.version() + 1, database.clock.instant(), lastAttachment, complete));
+    }
+
+    @Override
+    public SearchPage search(ValueSearch search, @Nullable SearchPosition after, int limit) {
+        return nodeConnection.read(() -> new SearchPageReader(database, search).read(after, limit));
     }
 
     @Override

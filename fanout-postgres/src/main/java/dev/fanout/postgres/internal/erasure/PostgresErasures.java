@@ -3,6 +3,7 @@ package dev.fanout.postgres.internal.erasure;
 
 import dev.fanout.EntityRef;
 import dev.fanout.FanoutException;
+import dev.fanout.ValueSearch;
 import dev.fanout.internal.store.Erasures;
 import dev.fanout.internal.store.Layout.Attachment;
 import dev.fanout.internal.store.Limits;
@@ -26,6 +27,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /** Implements {@link Erasures} with the SQL functions of the schema, and reads who received the erased entities. */
 public final class PostgresErasures implements Erasures {
@@ -159,6 +161,11 @@ public final class PostgresErasures implements Erasures {
                 return call.results().skip(1).all(row -> new EntityRef(tenant, row.getString(1), row.getString(2)));
             }
         });
+    }
+
+    @Override
+    public SearchPage search(ValueSearch search, @Nullable SearchPosition after, int limit) {
+        return new SearchPageReader(storeContext, search).read(after, limit);
     }
 
     @Override

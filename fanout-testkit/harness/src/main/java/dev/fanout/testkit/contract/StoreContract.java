@@ -492,6 +492,15 @@ public abstract class StoreContract<T> {
         }
     }
 
+    /** The search for a value. */
+    @Nested
+    class Searching extends SearchContract<T> {
+        @Override
+        Harness<T> newHarness() throws Exception {
+            return harness();
+        }
+    }
+
     /** Timers. */
     @Nested
     class FiringTimers extends TimerContract<T> {
