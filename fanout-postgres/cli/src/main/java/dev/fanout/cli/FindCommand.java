@@ -48,8 +48,9 @@ final class FindCommand implements Action {
             String tenantOption = Text.tenantOption(first.tenant());
             lines.add("");
             lines.add("Found " + Text.entities(hits.size()) + ", and changed nothing. " + WARNING);
-            lines.add("To review the first: "
+            lines.add("The first one's events: "
                     + session.command("trace --payloads" + tenantOption, first.type(), first.id()));
+            lines.add("Its timers: " + session.command("timers" + tenantOption, first.type(), first.id()));
             lines.add("To erase it: " + session.command("erase" + tenantOption, first.type(), first.id()));
         }
         return session.succeed(Json.object("entities", hits, "warning", WARNING), lines);
