@@ -204,12 +204,19 @@ public final class EngineAccess {
 
     /** Returns whether a child has typed handlers, or a projection that is a {@link TypeRouting}. */
     public static boolean routesByType(ChildSpec<?> child) {
+        return routing(child).routesByType();
+    }
+
+    /** Returns how a child's projection routes events. Typed handlers always take the event. */
+    public static TypeRouting routing(ChildSpec<?> child) {
         Bridge installed = bridge;
         Object projection = child.projection() != null ? child.projection() : child.transactional();
         return projection instanceof TypeRouting routing
-                ? routing.routesByType()
-                : installed != null && installed.isTyped(child);
+                ? routing
+                : new FixedRouting(installed != null && installed.isTyped(child));
     }
+
+    private record FixedRouting(boolean routesByType) implements TypeRouting {}
 
     /** Returns the internal side of an engine. Use {@link #find} where a mock must be tolerated. */
     public static <T> Internals<T> of(Fanout<T> fanout) {

@@ -33,6 +33,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -359,6 +360,11 @@ final class DeclaredInstance {
     Outcome handle(Queue.Item item, ConsumerSpec consumer, Supplier<String> currentName) throws Exception {
         ConsumerSpec.Handler handler = consumer.handler();
         Event event = item.event();
+        if (event.erased()
+                && !spec.filter().passesType(event.type())
+                && currentName.get().equals(queue)) {
+            return handleTombstone(item, consumer);
+        }
         boolean deletesDocument = event.deleted() && new WithdrawnEvents(store).isDocument(event);
         if (event.erased() || deletesDocument || Filters.passes(spec.filter(), event)) {
             return handler.handle(item);
@@ -370,6 +376,43 @@ final class DeclaredInstance {
         Outcome outcome = handler.handle(item);
         // The handler was removed while the item waited. A rejected item blocks nothing, and a requeue recovers them.
         return outcome instanceof Outcome.Skip ? unhandled(event) : outcome;
+    }
+
+    /**
+     * Leaves a tombstone to a release whose filter names its type. After that release's rollback, the handler gets it
+     * first: tombstones bypass the filter, so it may well delete the data.
+     */
+    private Outcome handleTombstone(Queue.Item item, ConsumerSpec consumer) throws Exception {
+        Predicate<Filter> accepts = filter -> filter.passesType(item.event().type());
+        if (isForAnotherRelease(accepts)) {
+            return leave(item);
+        }
+        Outcome outcome = consumer.handler().handle(item);
+        return outcome instanceof Outcome.Skip
+                        && histories.awaitedFilters(queue, spec).stream().anyMatch(accepts)
+                ? await(item, consumer.lease())
+                : outcome;
+    }
+
+    /** Returns whether a live node, or a process that is starting, has an accepting filter. */
+    private synchronized boolean isForAnotherRelease(Predicate<Filter> accepts) {
+        return isForAnotherRelease(accepts, refresh(), advertised());
+    }
+
+    private boolean isForAnotherRelease(Predicate<Filter> accepts, @Nullable Stored now, List<Filter> advertised) {
+        return advertised.stream().anyMatch(accepts)
+                || (now != null
+                        && accepts.test(now.filter())
+                        && !Filters.covers(wanted(advertised), now.filter())
+                        && !hasWaited(now));
+    }
+
+    private Outcome await(Queue.Item item, Duration lease) {
+        // Only an item whose lease was extended has a row to mark.
+        Claim claim = ClaimedItem.of(queue, item).claim();
+        store.claims().hold(List.of(claim), new Holding(true, lease, false, 0, null));
+        histories.rejectItem(claim, fingerprint());
+        return AWAITED;
     }
 
     private synchronized Outcome unhandled(Event event) {
@@ -396,17 +439,12 @@ final class DeclaredInstance {
         List<Filter> advertised = advertised();
         boolean enqueued = now != null && Filters.passes(now.filter(), event);
         Filter live = wanted(advertised);
-        if (advertised.stream().anyMatch(other -> Filters.passes(other, event))
-                || (now != null && enqueued && !Filters.covers(live, now.filter()) && !hasWaited(now))) {
+        if (isForAnotherRelease(other -> Filters.passes(other, event), now, advertised)) {
             return leave(item);
         }
         List<Filter> awaited = histories.awaitedFilters(queue, spec);
         if (awaited.stream().anyMatch(other -> Filters.passes(other, event))) {
-            // Only an item whose lease was extended has a row to mark.
-            Claim claim = ClaimedItem.of(queue, item).claim();
-            store.claims().hold(List.of(claim), new Holding(true, lease, false, 0, null));
-            histories.rejectItem(claim, fingerprint());
-            return AWAITED;
+            return await(item, lease);
         }
         if (now != null && enqueued && !Filters.covers(awaited.stream().reduce(live, Filters::union), now.filter())) {
             return leave(item);

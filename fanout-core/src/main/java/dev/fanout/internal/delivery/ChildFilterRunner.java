@@ -60,6 +60,7 @@ public record ChildFilterRunner(
      *
      * @param examined the examined prefix of the input, in which the accepted records are upcast. It ends at a record
      *     on which the filter timed out: the next may take as long, and shutdown or a lost lease must not wait for them all.
+     *     It ends before a tombstone that depends on the outcome of a parked deletion.
      *     It also ends with the time slice, and is empty if the worker is stopping
      * @param failures the filter's failures, at most one per entity
      * @param deferral set if the prefix ends before a record that this process leaves to another release
@@ -123,6 +124,15 @@ public record ChildFilterRunner(
                     continue;
                 }
                 boolean isWithdrawn = documents != null && documents.isWithdrawn(record);
+                // MUST stay outside the try block: it can query the store.
+                if (tombstoneRouter != null && tombstoneRouter.repeatsDeletion(record)) {
+                    if (i > 0 && tombstoneRouter.awaitsDeletion(record)) {
+                        return new FilterResult(examined.subList(0, i), failures, null);
+                    }
+                    tombstoneRouter.withhold(record, childFilter);
+                    settled.put(record.position(), Disposition.FILTERED);
+                    continue;
+                }
                 LogRecord accepted;
                 try {
                     ChildFilter filter = isLeftByRebuild(record) ? pathFilter.get() : childFilter;
@@ -140,11 +150,13 @@ public record ChildFilterRunner(
                     }
                     continue;
                 }
-                if (accepted == null && !isWithdrawn) {
+                boolean lacksMethod =
+                        tombstoneRouter != null && tombstoneRouter.lacksMethod(record.event(), childFilter);
+                if (lacksMethod || (accepted == null && !isWithdrawn)) {
                     // MUST stay outside the try block: a failure of the store is no failure of the event.
                     check = check == null ? rejectionGuard.begin() : check;
                     try {
-                        if (!mayPass(record.event(), check)) {
+                        if (!mayPass(record.event(), lacksMethod, check)) {
                             var deferral =
                                     new DeferredEventException("the filter of another release accepts the event");
                             return new FilterResult(examined.subList(0, i), failures, deferral);
@@ -181,9 +193,10 @@ public record ChildFilterRunner(
         return allowed;
     }
 
-    private boolean mayPass(Event rejected, RejectionGuard.Check check) {
-        if (rejected.erased()) {
-            return true;
+    private boolean mayPass(Event rejected, boolean lacksMethod, RejectionGuard.Check check) {
+        if (lacksMethod) {
+            // The tombstone would bypass the conditions of another release's filter, so only its type counts.
+            return check.allows(rejected.type(), null);
         }
         return upcasters.affects(rejected)
                 ? check.allows(upcasters.finalType(rejected), null)

@@ -5,6 +5,7 @@ import dev.fanout.ChildSpec;
 import dev.fanout.Event;
 import dev.fanout.Filter;
 import dev.fanout.internal.bridge.EngineAccess;
+import dev.fanout.internal.handler.TypeRouting;
 import dev.fanout.internal.store.Cursors.Gate;
 import dev.fanout.internal.store.Cursors.ParkedRecord;
 import dev.fanout.internal.store.Erasures;
@@ -20,6 +21,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Collectors;
 
@@ -39,6 +41,9 @@ import java.util.stream.Collectors;
  *
  * <p>A child that routes by type and has no method for the tombstone would only report that it keeps the data. It
  * gets no tombstone if it has received a kept deletion that is the entity's last event.
+ *
+ * <p>If that deletion has the tombstone's type, a method without an {@code Event} would take each tombstone for
+ * another deletion. It is called once: for the deletion, or else for the last tombstone.
  */
 public final class ChildTombstoneRouter {
 
@@ -48,7 +53,7 @@ public final class ChildTombstoneRouter {
     private final String ownFilter;
     private final boolean isQueue;
     private final boolean isExternal;
-    private final boolean routesByType;
+    private final TypeRouting routing;
 
     private record Accepted(long position, long version) {}
 
@@ -58,7 +63,7 @@ public final class ChildTombstoneRouter {
     /** Likewise for the tombstones that passed as a precaution and that no filter types could be tested for. */
     private final Map<Long, Long> declinable = new HashMap<>();
 
-    /** The entities that await their last tombstone, and of which only a parked event showed that the child may hold them. */
+    /** The entities that await their last tombstone, because the child may hold them and did not get an earlier one. */
     private final Set<Long> yielded = new HashSet<>();
 
     private final Map<Long, Long> declined = new HashMap<>();
@@ -84,7 +89,7 @@ public final class ChildTombstoneRouter {
         this.ownFilter = DeclaredFilter.of(spec).text();
         this.isQueue = spec.kind() == ChildSpec.Kind.QUEUE;
         this.isExternal = spec.projection() != null || attachment.kindChanged();
-        this.routesByType = EngineAccess.routesByType(spec);
+        this.routing = EngineAccess.routing(spec);
         // A rename gives the child new leases.
         this.hasUntrackedDeliveries =
                 partition.lease().token() > 1 || !attachment.formerNames().isEmpty();
@@ -123,12 +128,11 @@ public final class ChildTombstoneRouter {
     boolean bypassesFilter(LogRecord tombstone, ChildFilter filter) {
         long entity = tombstone.entityNo();
         OfChild known = evidence.get(entity);
-        Accepted last = accepted.get(entity);
-        long received = Math.max(gates.getOrDefault(entity, Gate.OPEN).version(), last == null ? 0 : last.version());
+        long received = received(entity);
         boolean hasYielded = yielded.remove(entity);
         if (known == null || known.received() || received > 0 || hasYielded) {
             declinable.remove(entity);
-            boolean yields = known != null && yieldsToDeletion(tombstone.event(), known, received, filter);
+            boolean yields = known != null && yieldsToDeletion(tombstone, known, filter);
             if (yields && received == 0) {
                 yielded.add(entity);
             }
@@ -151,28 +155,92 @@ public final class ChildTombstoneRouter {
         return true;
     }
 
+    /** Returns the highest version of an entity that the child has applied, or that this worker has accepted. */
+    private long received(long entity) {
+        Accepted last = accepted.get(entity);
+        return Math.max(gates.getOrDefault(entity, Gate.OPEN).version(), last == null ? 0 : last.version());
+    }
+
+    /** Returns whether the child would skip a tombstone that bypasses its filter, because it has no method for it. */
+    boolean lacksMethod(Event event, ChildFilter own) {
+        return event.erased() && routing.mayRouteByType() && !own.passesType(event.type());
+    }
+
+    /** Returns whether a tombstone would only repeat the call for a kept deletion. */
+    boolean repeatsDeletion(LogRecord record) {
+        OfChild known = evidence.get(record.entityNo());
+        return record.event().erased()
+                && known != null
+                && (leavesToDeletion(record, known) || isReplayOfUnheldEntity(record))
+                && looksLikeDeletion(record.event(), known);
+    }
+
+    /** Records that the child does not get a tombstone. If it may hold the entity, the last one still bypasses its filter. */
+    void withhold(LogRecord tombstone, ChildFilter filter) {
+        long entity = tombstone.entityNo();
+        if (bypassesFilter(tombstone, filter) && tombstone.event().version() < deletionVersion(entity)) {
+            yielded.add(entity);
+        }
+    }
+
+    private long deletionVersion(long entity) {
+        return Objects.requireNonNull(evidence.get(entity)).erasedVersion() - 1;
+    }
+
+    /** Returns whether a parked entity's last tombstone follows a deletion that may fail again, and then be discarded. */
+    boolean awaitsDeletion(LogRecord tombstone) {
+        Gate gate = gates.getOrDefault(tombstone.entityNo(), Gate.OPEN);
+        long deletion = deletionVersion(tombstone.entityNo());
+        return gate.parked() && gate.version() < deletion && tombstone.event().version() > deletion;
+    }
+
     /** Returns whether a record is a replayed kept deletion of an entity of which the child has received nothing. */
     boolean isNeedless(LogRecord record) {
-        if (!record.event().replayed() || !Erasures.isKept(record.event())) {
-            return false;
-        }
+        return Erasures.isKept(record.event()) && isReplayOfUnheldEntity(record);
+    }
+
+    private boolean isReplayOfUnheldEntity(LogRecord record) {
         long entity = record.entityNo();
         OfChild known = evidence.get(entity);
-        return known != null
+        return record.event().replayed()
+                && known != null
                 && !known.received()
                 && !known.unrecorded()
                 && !accepted.containsKey(entity)
                 && !declinable.containsKey(entity)
+                && !yielded.contains(entity)
                 && gates.getOrDefault(entity, Gate.OPEN).version() == 0;
     }
 
-    /** The tombstones before the deletion leave the report to the last one, which passes unless the child has received the deletion. */
-    private boolean yieldsToDeletion(Event tombstone, OfChild known, long received, ChildFilter filter) {
+    private boolean yieldsToDeletion(LogRecord tombstone, OfChild known, ChildFilter filter) {
+        return routing.routesByType()
+                && !filter.passesType(tombstone.event().type())
+                && leavesToDeletion(tombstone, known);
+    }
+
+    /** The tombstones before the deletion leave the call to the last one, which passes unless the child has received the deletion. */
+    private boolean leavesToDeletion(LogRecord tombstone, OfChild known) {
         long deletion = known.erasedVersion() - 1;
-        return routesByType
-                && known.keptDeletion()
-                && !filter.passesType(tombstone.type())
-                && (tombstone.version() < deletion || received == deletion);
+        return known.keptDeletion() != null
+                && (tombstone.event().version() < deletion || received(tombstone.entityNo()) == deletion);
+    }
+
+    /** Returns whether the kept deletion and a tombstone go to one method, which cannot tell them apart. */
+    private boolean looksLikeDeletion(Event tombstone, OfChild known) {
+        String stored = known.keptDeletion();
+        if (stored == null || !routing.hidesEvent(tombstone.type())) {
+            return false;
+        }
+        List<String> types = ErasedTypeMatcher.finalTypes(tombstone, stored, upcasters);
+        // Only a type that an upcaster renames in some revisions costs a query.
+        return types.getFirst().equals(types.getLast())
+                ? types.contains(tombstone.type())
+                : partition
+                        .storage()
+                        .log()
+                        .event(tombstone.entity(), known.erasedVersion() - 1)
+                        .filter(deletion -> upcasters.finalType(deletion).equals(tombstone.type()))
+                        .isPresent();
     }
 
     private boolean couldPassAnotherRelease(ErasedTypeMatcher matcher, OfChild known) {

@@ -8,4 +8,14 @@ public interface TypeRouting {
     default boolean routesByType() {
         return true;
     }
+
+    /** Acts as {@link #routesByType}, but also returns true for a generation of a store whose declared projection does. */
+    default boolean mayRouteByType() {
+        return routesByType();
+    }
+
+    /** Returns whether the method for a tombstone's type takes no {@code Event}, and so cannot tell it from a deletion. */
+    default boolean hidesEvent(String type) {
+        return false;
+    }
 }

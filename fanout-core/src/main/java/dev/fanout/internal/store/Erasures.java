@@ -144,18 +144,19 @@ public interface Erasures {
      * What is known about an entity and a child.
      *
      * @param erasedVersion the version of the tombstone that ended the last erasure
-     * @param keptDeletion whether the event before that tombstone is a kept deletion
+     * @param keptDeletion the stored type of the event before that tombstone, if it is a kept deletion that the child has
+     *     neither discarded nor passed to a fallback
      * @param received whether the child, or a child below it, has applied or parked an event of the entity
      * @param unrecorded whether the child may hold the entity without a gate: the entity is older than the attachment,
-     *     the child needs a rebuild or has discarded events, its other generation has the entity, or a child below it
-     *     is being rebuilt
+     *     the child needs a rebuild or has discarded events, or a child below it is being rebuilt. A new generation
+     *     starts empty, so the serving one's gates do not count
      * @param attachedBefore whether the attachment is older than the erasure
      * @param hadOtherFilter whether an earlier attachment with another filter may have received the entity
      * @param filters the child's stored filter and its {@linkplain FilterHistories history}, in their stored form
      */
     record OfChild(
             long erasedVersion,
-            boolean keptDeletion,
+            @Nullable String keptDeletion,
             boolean received,
             boolean unrecorded,
             boolean attachedBefore,

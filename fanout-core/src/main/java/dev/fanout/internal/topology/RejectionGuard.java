@@ -21,7 +21,7 @@ public interface RejectionGuard {
         /**
          * Returns whether the cursor may pass a rejected event. If not, the partition must wait.
          *
-         * @param event the event, or null if it would have to be upcast first
+         * @param event the event, or null if only its type counts, or it would have to be upcast first
          * @throws dev.fanout.internal.runtime.AwaitedEventException if the event must be parked
          */
         boolean allows(String type, @Nullable Event event);

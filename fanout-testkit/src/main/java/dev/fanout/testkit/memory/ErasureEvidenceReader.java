@@ -40,18 +40,16 @@ final class ErasureEvidenceReader {
                 || isOlder
                 || database.erasures.hasExpired(entity)
                 || database.rebuilds.running().stream()
-                        .anyMatch(rebuild -> rebuild.attachment() == child.no()
-                                ? layout.attachment(rebuild.child())
-                                        .filter(one -> hasGate(one, entity))
-                                        .isPresent()
-                                : below.stream().anyMatch(one -> one.no() == rebuild.attachment()));
+                        .anyMatch(rebuild -> below.stream().anyMatch(one -> one.no() == rebuild.attachment()));
         return new OfChild(
                 erasure.version(),
                 database.entities
                         .event(entity, erasure.version() - 1)
                         .filter(event ->
                                 Erasures.KEPT.equals(event.facts().headers().get(Erasures.HEADER)))
-                        .isPresent(),
+                        .filter(event -> !hasGivenUp(child, entity, event.version()))
+                        .map(event -> event.facts().type())
+                        .orElse(null),
                 received,
                 unrecorded,
                 child.no() <= erasure.lastAttachment(),
@@ -91,11 +89,16 @@ final class ErasureEvidenceReader {
     }
 
     private boolean hasReceived(Attachment child, long entity) {
-        return hasGate(child, entity) || database.parked.isParked(child, entity);
+        return database.cursors.gate(child, entity).isPresent() || database.parked.isParked(child, entity);
     }
 
-    private boolean hasGate(Attachment child, long entity) {
-        return database.cursors.gate(child, entity).isPresent();
+    private boolean hasGivenUp(Attachment child, long entity, long version) {
+        return database.outcomes.of(entity, child.no(), 0).anyMatch(outcome -> outcome.version() == version)
+                || database.discards.entrySet().stream()
+                        .anyMatch(row -> row.getKey().isOf(child)
+                                && row.getKey().entityNo() == entity
+                                && row.getKey().version() == version
+                                && row.getValue().accepted());
     }
 
     /** A backfill starts from an empty store, so the mark does not count meanwhile. */

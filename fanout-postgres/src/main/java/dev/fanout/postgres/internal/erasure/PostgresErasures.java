@@ -180,7 +180,7 @@ public final class PostgresErasures implements Erasures {
                 to -> to.add(child.no()).add(numbers(entities)),
                 row -> new OfChild(
                         row.getLong(4),
-                        row.getBoolean(10),
+                        row.getString(10),
                         row.getBoolean(5),
                         row.getBoolean(6),
                         row.getBoolean(7),

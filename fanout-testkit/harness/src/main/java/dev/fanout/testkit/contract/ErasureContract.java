@@ -161,14 +161,15 @@ abstract class ErasureContract<T> extends QueueFixture<T> {
 
         assertThat(erasures.ofChild(child("search"), List.of(a)).values())
                 .extracting(OfChild::keptDeletion)
-                .containsExactly(true);
+                .containsExactly("asset.closed");
         assertThat(appended(AppendBuilder.to("a").key("k").event())).containsExactly(written(8));
 
         erasures.erase(List.of(A));
 
         assertThat(erasures.ofChild(child("search"), List.of(a)).values())
                 .extracting(OfChild::keptDeletion)
-                .containsExactly(false);
+                .singleElement()
+                .isNull();
         assertThat(store.log().event(A, 4).map(Event::headers)).contains(Map.of(Erasures.HEADER, Erasures.KEPT));
         assertThat(store.log().event(A, 5).map(Event::erased)).contains(true);
         assertThat(store.log().event(A, 6).map(Event::headers))
@@ -252,9 +253,9 @@ abstract class ErasureContract<T> extends QueueFixture<T> {
         assertThat(evidence.ofChild(child("search"), all))
                 .isEqualTo(Map.of(
                         a,
-                        new OfChild(4, false, true, false, true, false, Set.of(""), types),
+                        new OfChild(4, null, true, false, true, false, Set.of(""), types),
                         b,
-                        new OfChild(4, false, false, false, true, false, Set.of(""), types)));
+                        new OfChild(4, null, false, false, true, false, Set.of(""), types)));
         assertThat(evidence.ofQueue(QUEUE, all))
                 .isEqualTo(Map.of(
                         a,

@@ -6,6 +6,7 @@ import static dev.fanout.internal.store.EventOutcome.State.FELL_BACK;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.fanout.InstanceSpec;
+import dev.fanout.internal.store.Appends;
 import dev.fanout.internal.store.AttemptLimit;
 import dev.fanout.internal.store.Blocks;
 import dev.fanout.internal.store.Claims.Claim;
@@ -16,6 +17,7 @@ import dev.fanout.internal.store.Cursors.Cursor;
 import dev.fanout.internal.store.Cursors.Freed;
 import dev.fanout.internal.store.Cursors.GivenUp;
 import dev.fanout.internal.store.Cursors.Parking;
+import dev.fanout.internal.store.Erasures;
 import dev.fanout.internal.store.EventOutcome;
 import dev.fanout.internal.store.EventOutcomes;
 import dev.fanout.internal.store.EventOutcomes.Fallback;
@@ -31,6 +33,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.UUID;
 import java.util.function.BiConsumer;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -206,6 +209,41 @@ abstract class EventOutcomeContract<T> extends QueueFixture<T> {
         store.blocks().unpark(QUEUE, TENANT, "mail", Optional.empty(), Parked.Action.DISCARD);
 
         assertThat(items()).containsExactly("mail 1 discarded", "mail 2 discarded");
+    }
+
+    @Test
+    void an_erasures_evidence_omits_a_kept_deletion_that_went_to_the_fallback() throws Exception {
+        eraseAfterDeletion();
+
+        checkpoint(givingUp(new GivenUp(a, 4, FELL_BACK)));
+
+        assertThat(keptDeletion(child)).isEmpty();
+        assertThat(keptDeletion(child("table"))).contains("asset.closed");
+    }
+
+    @Test
+    void an_erasures_evidence_omits_a_kept_deletion_once_its_discard_is_accepted() throws Exception {
+        eraseAfterDeletion();
+        store.eventRequests().request(child, 0, AppendBuilder.asset("a"), 4);
+        assertThat(keptDeletion(child)).contains("asset.closed");
+
+        store.eventRequests()
+                .accept(owner, child, store.eventRequests().requests(child).getFirst());
+
+        assertThat(keptDeletion(child)).isEmpty();
+        assertThat(keptDeletion(child("table"))).contains("asset.closed");
+    }
+
+    private void eraseAfterDeletion() throws Exception {
+        appended(AppendBuilder.to("a")
+                .event(new Appends.NewEvent(UUID.randomUUID(), "asset.closed", "{}", Map.of(), true, List.of())));
+        store.erasures().erase(List.of(AppendBuilder.asset("a")));
+    }
+
+    private Optional<String> keptDeletion(Attachment attachment) {
+        return Optional.ofNullable(
+                        store.erasures().ofChild(attachment, List.of(a)).get(a))
+                .map(Erasures.OfChild::keptDeletion);
     }
 
     private void assertPruned(BiConsumer<Lease, Instant> prune) {

@@ -67,6 +67,25 @@ abstract class GenerationContract<T> extends RebuildFixture<T> {
     }
 
     @Test
+    void a_new_generation_holds_no_erased_entity_that_only_the_serving_one_has_received() throws Exception {
+        publishThree();
+        Attachment serving = stored("search").attachment();
+        store.cursors().advance(checkpoint(take("child/search/0"), serving, 3, Counts.NONE));
+        store.erasures().erase(List.of(AppendBuilder.asset("1")));
+
+        rebuilds.begin(BESIDE);
+
+        Attachment next =
+                store.leases().survey().layout().attachment("search@1").orElseThrow();
+        assertThat(store.erasures().ofChild(serving, List.of(entityNo())).values())
+                .singleElement()
+                .matches(evidence -> evidence.received());
+        assertThat(store.erasures().ofChild(next, List.of(entityNo())).values())
+                .singleElement()
+                .matches(evidence -> !evidence.received() && !evidence.unrecorded());
+    }
+
+    @Test
     void a_new_generation_does_not_wait_for_records_that_the_child_has_not_received() throws Exception {
         attachLate();
         rebuilds.begin(BESIDE);

@@ -2,13 +2,17 @@
 package dev.fanout.testkit.simulation;
 
 import dev.fanout.ChildSpec;
+import dev.fanout.Event;
 import dev.fanout.Filter;
+import dev.fanout.Outcome;
+import dev.fanout.internal.handler.TypeRouting;
 import dev.fanout.internal.store.FilterHistories;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import dev.fanout.testkit.simulation.AttachmentModel.EntityModel;
 import dev.fanout.testkit.simulation.AttachmentModel.PartitionModel;
 import dev.fanout.testkit.simulation.PartitionLog.Entry;
 import java.util.HashMap;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -24,17 +28,24 @@ import org.jspecify.annotations.Nullable;
  *   <li>It must have every odd event that was published after a process had declared the wide filter, and none may still wait for a
  *       release. No operator helps.
  * </ul>
+ *
+ * <p>With {@link Use#ERASURES}, the child routes by type, and the wide release also adds the method for tombstones. Each tombstone
+ * that was published after its declaration must then reach a node that has this method.
  */
 final class FilterRolloutWorkload implements FeatureWorkload {
 
     private static final String CHILD = Child.REFILTERED.name();
-    private static final Filter WIDE = Filter.type(Child.EVEN, Child.ODD);
+    private static final String TOMBSTONE = "asset.deleted";
 
     private static final Filter OTHER = Filter.type(Child.EVEN, "changed.other");
-    /** The wide filter covers the second one, but not the third. */
-    private static final List<Filter> RELEASES = List.of(WIDE, Filter.type(Child.EVEN), OTHER);
 
     private final SimulationContext context;
+    private final boolean erases;
+    private final Filter wideFilter;
+    /** The wide filter covers the second one, but not the third. */
+    private final List<Filter> releases;
+
+    private final Map<Node, Filter> filters = new IdentityHashMap<>();
     private @Nullable Cluster cluster;
     private @Nullable Declared wide;
     private @Nullable Declared last;
@@ -52,6 +63,50 @@ final class FilterRolloutWorkload implements FeatureWorkload {
 
     FilterRolloutWorkload(SimulationContext context) {
         this.context = context;
+        this.erases = context.options().has(Use.ERASURES);
+        this.wideFilter = erases ? Filter.type(Child.EVEN, Child.ODD, TOMBSTONE) : Filter.type(Child.EVEN, Child.ODD);
+        this.releases = List.of(wideFilter, Filter.type(Child.EVEN), OTHER);
+    }
+
+    @Override
+    public SimulatedChild projection(Node node, Child child, SimulatedChild projection) {
+        return erases && child.equals(Child.REFILTERED) ? new Routing(node, projection) : projection;
+    }
+
+    /** A projection that has a method for each type of its node's filter. */
+    private final class Routing extends SimulatedChild implements TypeRouting {
+
+        private final Node node;
+
+        Routing(Node node, SimulatedChild projection) {
+            super(projection);
+            this.node = node;
+        }
+
+        @Override
+        public List<Outcome> apply(List<Event> batch) {
+            Filter own = filters.getOrDefault(node, Filter.anyType());
+            batch.stream()
+                    .filter(event -> !own.passesType(event.type()))
+                    .forEach(FilterRolloutWorkload.this::checkSkipped);
+            return super.apply(batch);
+        }
+    }
+
+    private void checkSkipped(Event tombstone) {
+        AttachmentModel attached = context.model().current(CHILD);
+        Declared declared = wide;
+        if (attached == null || declared == null) {
+            return;
+        }
+        List<Entry> entries = attached.partition(0).log.entriesOf(tombstone.entity()).stream()
+                .filter(entry -> entry.version() == tombstone.version())
+                .toList();
+        if (!entries.isEmpty() && entries.stream().allMatch(declared::precedes)) {
+            context.violated(
+                    Invariant.ROLLOUT,
+                    CHILD + " skipped the tombstone " + entries + ", for which a release has a method");
+        }
     }
 
     @Override
@@ -63,9 +118,10 @@ final class FilterRolloutWorkload implements FeatureWorkload {
         // It is the newest, because a filter that was never declared before would give it up on purpose.
         Filter filter = processes++ == 0
                 ? Filter.type(Child.EVEN)
-                : isOtherDeclared ? RELEASES.get(context.random().nextInt(RELEASES.size())) : OTHER;
+                : isOtherDeclared ? releases.get(context.random().nextInt(releases.size())) : OTHER;
         node.onOpened(() -> isOtherDeclared |= filter.equals(OTHER));
-        if (filter.equals(WIDE)) {
+        filters.put(node, filter);
+        if (filter.equals(wideFilter)) {
             node.onOpened(() -> wide = wide != null ? wide : declaredNow());
         }
         return spec.filter(filter);
@@ -143,10 +199,9 @@ final class FilterRolloutWorkload implements FeatureWorkload {
 
     private boolean isMissed(AttachmentModel attached, Entry entry) {
         EntityModel entity = attached.entityModel(entry.entityNo());
-        return entry.type().equals(Child.ODD)
+        return (entry.type().equals(Child.ODD) || (erases && entry.type().equals(TOMBSTONE)))
                 && !entry.log().wasRemoved(entry.position())
                 && !entity.acknowledged.containsKey(entry.version())
-                && !attached.mayFilterErased(entry)
                 && !attached.isParked(entry)
                 && entry.version() > entity.discardUpTo;
     }

@@ -44,6 +44,11 @@ class SimulatedChild implements Projection, TransactionalProjection<MemoryTransa
         this.generation = generation;
     }
 
+    /** Creates a projection for the same node, child and generation. */
+    SimulatedChild(SimulatedChild other) {
+        this(other.context, other.process, other.recordingStore, other.child, other.generation);
+    }
+
     @Override
     public SimulatedChild open(int number) {
         return new SimulatedChild(context, process, recordingStore, child, number);

@@ -88,6 +88,11 @@ sealed class BeanProjection
         return ProjectionTarget.interfaceOf(type, declared.role()) == null;
     }
 
+    @Override
+    public final boolean hidesEvent(String eventType) {
+        return methods().hidesEvent(eventType);
+    }
+
     /** Obtains and checks the bean. Takes no lock, because creating a bean takes the container's. */
     final ProjectionTarget target() {
         ProjectionTarget known = target;

@@ -312,6 +312,17 @@ final class EventRoutes {
         return patterns().stream().anyMatch(pattern -> pattern.endsWith(".deleted") || pattern.endsWith("*"));
     }
 
+    /** Returns whether the method for a tombstone's type does not take the event, and no other method gets the erasures. */
+    boolean hidesEvent(String type) {
+        Route route = routeOf(type);
+        if (route == null || !route.handler().hidesEvent()) {
+            return false;
+        }
+        String entityType = type.substring(0, type.lastIndexOf('.'));
+        Route erasing = routeOf(type, method -> method.takesErasures(entityType));
+        return erasing == null || erasing.equals(route);
+    }
+
     boolean usesOnEvent() {
         return handlers().stream().anyMatch(one -> AnnotatedElementUtils.hasAnnotation(one.method(), OnEvent.class));
     }

@@ -86,6 +86,13 @@ sealed class HandlerProjection
     }
 
     @Override
+    public boolean hidesEvent(String type) {
+        return methods.stream()
+                .anyMatch(method ->
+                        method.payloads().containsKey(type) && method.handler().hidesEvent());
+    }
+
+    @Override
     public boolean canReset() {
         return reset != null || generations != null;
     }
