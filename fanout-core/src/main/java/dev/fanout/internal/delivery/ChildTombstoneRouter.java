@@ -166,13 +166,13 @@ public final class ChildTombstoneRouter {
         return event.erased() && routing.mayRouteByType() && !own.passesType(event.type());
     }
 
-    /** Returns whether a tombstone would only repeat the call for a kept deletion. */
+    /** Returns whether a tombstone would only repeat the call for a kept deletion, or report data that the child does not keep. */
     boolean repeatsDeletion(LogRecord record) {
         OfChild known = evidence.get(record.entityNo());
         return record.event().erased()
                 && known != null
                 && (leavesToDeletion(record, known) || isReplayOfUnheldEntity(record))
-                && looksLikeDeletion(record.event(), known);
+                && (routing.skips(record.event()) || looksLikeDeletion(record.event(), known));
     }
 
     /** Records that the child does not get a tombstone. If it may hold the entity, the last one still bypasses its filter. */

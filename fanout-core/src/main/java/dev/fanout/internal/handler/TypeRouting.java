@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.handler;
 
+import dev.fanout.Event;
+
 /** A projection that may call a method for each type of its child's filter, and only skips and reports a tombstone of another type. */
 public interface TypeRouting {
 
@@ -16,6 +18,11 @@ public interface TypeRouting {
 
     /** Returns whether the method for a tombstone's type takes no {@code Event}, and so cannot tell it from a deletion. */
     default boolean hidesEvent(String type) {
+        return false;
+    }
+
+    /** Returns whether the filter may name an erasure's type, but no method takes the erasure. Calls no handler. */
+    default boolean skips(Event erasure) {
         return false;
     }
 }

@@ -38,6 +38,10 @@ final class BeanErasures {
         this.problems = new SkippedErasures(this.child, isReadModel, System::nanoTime);
     }
 
+    EventRoutes methods() {
+        return methods;
+    }
+
     /** Connects the reporters to the engine, and ends the problems that a new method has fixed. */
     static void start(Fanout<?> engine, List<BeanErasures> all) {
         all.forEach(one -> one.fanout = engine);

@@ -93,6 +93,11 @@ sealed class BeanProjection
         return methods().hidesEvent(eventType);
     }
 
+    @Override
+    public final boolean skips(Event erasure) {
+        return methods().needsPayload(erasure);
+    }
+
     /** Obtains and checks the bean. Takes no lock, because creating a bean takes the container's. */
     final ProjectionTarget target() {
         ProjectionTarget known = target;

@@ -303,6 +303,11 @@ final class EventRoutes {
         return routeOf(event.type(), method -> method.takes(event)) != null;
     }
 
+    /** Returns whether an erasure's type has methods, but each of them needs a payload. */
+    boolean needsPayload(Event erasure) {
+        return handles(erasure.type()) && !handles(erasure);
+    }
+
     boolean handlesErasures(String entityType) {
         return routeOf(entityType + ".deleted", method -> method.takesErasures(entityType)) != null;
     }

@@ -93,6 +93,11 @@ sealed class HandlerProjection
     }
 
     @Override
+    public boolean skips(Event erasure) {
+        return erasures.methods().needsPayload(erasure);
+    }
+
+    @Override
     public boolean canReset() {
         return reset != null || generations != null;
     }
@@ -190,12 +195,14 @@ sealed class HandlerProjection
     }
 
     /** Returns whether the event is an erasure that no method takes, and then reports it. */
-    final boolean skips(Event event) {
+    final boolean reportsSkipped(Event event) {
         return erasures.check(event);
     }
 
     private Outcome handle(Event event, @Nullable Connection tx) throws Exception {
-        Target target = skips(event) ? null : HandlerEntry.before(this::targets).get(event.type());
+        Target target = reportsSkipped(event)
+                ? null
+                : HandlerEntry.before(this::targets).get(event.type());
         return target == null
                 ? Outcome.skip("no @FanoutHandler method handles the type " + event.type())
                 : target.handle(event, tx);
@@ -203,7 +210,7 @@ sealed class HandlerProjection
 
     /** Skips an event without a method, as {@link #handle} does. */
     void fallBack(Event event, String cause, @Nullable Connection tx) throws Exception {
-        Target target = skips(event) ? null : targets().get(event.type());
+        Target target = reportsSkipped(event) ? null : targets().get(event.type());
         if (target != null) {
             Objects.requireNonNull(target.fallback()).call(target.instance(), event, cause, tx);
         }

@@ -63,7 +63,7 @@ final class ListHandlerProjection extends HandlerProjection implements CallGroup
         List<Event> taken = new ArrayList<>();
         List<Outcome> outcomes = new ArrayList<>();
         for (Event event : events) {
-            if (skips(event)) {
+            if (reportsSkipped(event)) {
                 outcomes.add(Outcome.skip("no @FanoutHandler method takes the erasure"));
             } else {
                 outcomes.add(Outcome.applied());
