@@ -117,7 +117,7 @@ public final class RetryTracker {
 
     /** Returns whether an event must wait for a held tenant. The default tenant may own shared entities, so it waits for any. */
     public synchronized boolean holdsBack(String tenant, long position) {
-        return tenant.equals(EntityRef.DEFAULT_TENANT) && holdsTenants()
+        return (tenant.equals(EntityRef.DEFAULT_TENANT) && holdsTenants())
                 ? Collections.min(heldTenants().values()) < position
                 : holdsTenant(tenant, position);
     }
