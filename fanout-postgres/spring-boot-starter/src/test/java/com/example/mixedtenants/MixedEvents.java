@@ -13,4 +13,8 @@ public class MixedEvents {
 
     @FanoutEvent(type = "order.shipped", entity = "order", id = "id")
     public record Shipped(int id) {}
+
+    public static Shipped ship(int id) {
+        return new Shipped(id);
+    }
 }

@@ -67,7 +67,8 @@ public @interface FanoutEvent {
      * dev.fanout.DeliveryContext#currentTenant} if you implement that, and otherwise the default tenant.
      *
      * <p>Without that method, the classes of one entity type that have an {@link #id} must agree on having a tenant. The starter
-     * refuses the start, or the publication of a class outside the application's packages.
+     * refuses the start. It refuses only the publication of a class that is outside the application's packages, or that a handler
+     * takes and no code in them constructs.
      *
      * @return the expression
      */

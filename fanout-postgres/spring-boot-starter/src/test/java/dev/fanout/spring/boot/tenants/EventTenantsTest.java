@@ -7,10 +7,12 @@ import static org.awaitility.Awaitility.await;
 
 import com.example.agreedtenants.AgreedEvents;
 import com.example.mixedtenants.MixedEvents;
+import com.example.readtenants.ReadEvents;
 import com.zaxxer.hikari.HikariDataSource;
 import dev.fanout.Append;
 import dev.fanout.Appended;
 import dev.fanout.DeliveryContext;
+import dev.fanout.EntityRef;
 import dev.fanout.spring.boot.EventAppender;
 import dev.fanout.spring.boot.FanoutConsumer;
 import dev.fanout.spring.boot.FanoutCustomizer;
@@ -26,6 +28,7 @@ import dev.fanout.testkit.TestDatabase;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.AfterEach;
@@ -354,6 +357,20 @@ class EventTenantsTest {
                     .isInstanceOf(InvalidDataAccessApiUsageException.class)
                     .hasMessageContainingAll("MixedEvents$Placed", "\"'default'\"");
             assertThat(events()).isEmpty();
+        });
+    }
+
+    @Test
+    void own_classes_that_disagree_can_be_read_if_the_service_never_creates_them() {
+        withoutStreams(ReadEvents.class).run(reader -> {
+            commit(() -> reader.getBean(EventAppender.class)
+                    .append(Append.to(new EntityRef("acme", "order", "1")).event("order.placed", Map.of("id", 1))));
+
+            await().atMost(TIMEOUT)
+                    .untilAsserted(() ->
+                            assertThat(reader.getBean(ReadEvents.class).orders).containsExactly(1));
+            assertThatThrownBy(() -> publish(reader, new ReadEvents.Placed(2)))
+                    .hasMessageContainingAll("ReadEvents$Deleted", "\"'default'\"");
         });
     }
 
