@@ -125,7 +125,7 @@ public record ChildFilterRunner(
                 }
                 boolean isWithdrawn = documents != null && documents.isWithdrawn(record);
                 // MUST stay outside the try block: it can query the store.
-                if (tombstoneRouter != null && tombstoneRouter.repeatsDeletion(record)) {
+                if (tombstoneRouter != null && tombstoneRouter.repeatsDeletion(record, childFilter)) {
                     if (i > 0 && tombstoneRouter.awaitsDeletion(record)) {
                         return new FilterResult(examined.subList(0, i), failures, null);
                     }

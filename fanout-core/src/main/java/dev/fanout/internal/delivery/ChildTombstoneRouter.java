@@ -167,12 +167,22 @@ public final class ChildTombstoneRouter {
     }
 
     /** Returns whether a tombstone would only repeat the call for a kept deletion, or report data that the child does not keep. */
-    boolean repeatsDeletion(LogRecord record) {
+    boolean repeatsDeletion(LogRecord record, ChildFilter filter) {
         OfChild known = evidence.get(record.entityNo());
         return record.event().erased()
                 && known != null
-                && (leavesToDeletion(record, known) || isReplayOfUnheldEntity(record))
+                && (leavesToDeletion(record, known)
+                        || (isReplayOfUnheldEntity(record)
+                                && (routing.skips(record.event()) || takesOtherType(record.event(), known, filter))))
                 && (routing.skips(record.event()) || looksLikeDeletion(record.event(), known));
+    }
+
+    /** A child that takes only deletions has no earlier event to undo, so a rebuild must call it once, as the live delivery did. */
+    private boolean takesOtherType(Event tombstone, OfChild known, ChildFilter filter) {
+        return !known.types().complete()
+                || known.types().names().stream()
+                        .flatMap(stored -> ErasedTypeMatcher.finalTypes(tombstone, stored, upcasters).stream())
+                        .anyMatch(type -> !type.equals(tombstone.type()) && filter.passesType(type));
     }
 
     /** Records that the child does not get a tombstone. If it may hold the entity, the last one still bypasses its filter. */

@@ -189,6 +189,20 @@ class TombstoneDeliveryTest {
         }
     }
 
+    static class Deletions {
+        private final JdbcTemplate jdbc;
+
+        Deletions(JdbcTemplate jdbc) {
+            this.jdbc = jdbc;
+        }
+
+        @FanoutHandler(value = "deletions", tables = "deleted_orders")
+        @Transactional
+        void on(Deleted order) {
+            jdbc.update("insert into deleted_orders default values");
+        }
+    }
+
     private final TestDatabase database;
     private final HikariDataSource pool;
 
@@ -337,6 +351,30 @@ class TombstoneDeliveryTest {
     @Test
     void a_counter_of_deleted_and_erased_entities_is_the_same_in_copies_as_in_place() {
         assertSevenAfterEachRebuild(DeletingCounter.class, new Deleted(1), new Deleted(2), new Deleted(3));
+    }
+
+    @Test
+    void a_model_that_takes_only_deletions_gets_each_once_in_a_rebuild_after_an_erasure() {
+        database.execute("create table deleted_orders (id uuid primary key default gen_random_uuid())");
+        application(Deletions.class)
+                .withBean(JdbcTemplate.class, () -> new JdbcTemplate(pool))
+                .run(context -> {
+                    publish(context, new Placed(1, "London"), new Deleted(1), new Placed(2, "Paris"), new Deleted(2));
+                    drain(context);
+                    await().atMost(TIMEOUT)
+                            .until(() -> engine(context).rebuilds().latest("deletions").stream()
+                                    .allMatch(one -> one.state().isOver()));
+                    erase(context, 1);
+
+                    Applications.rebuild(context, "deletions", Option.IN_PLACE);
+                    assertThat(database.number("select count(*) from deleted_orders"))
+                            .as("in place")
+                            .isEqualTo(2);
+                    Applications.rebuild(context, "deletions");
+                    assertThat(database.number("select count(*) from deleted_orders"))
+                            .as("in copies")
+                            .isEqualTo(2);
+                });
     }
 
     private void assertSevenAfterEachRebuild(Class<?> counter, Object... deletions) {
