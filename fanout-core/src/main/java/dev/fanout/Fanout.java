@@ -72,9 +72,8 @@ import org.jspecify.annotations.Nullable;
  *       live and in a rebuild. Other entities pass an event that fails, unless the handler joins entities or declares a
  *       strict order.
  *   <li>If such a handler declares a join, no event passes a failing one, unless the handler rejects it or it kills the
- *       process. A transactional handler of several entity types without {@code maxAttempts} does the same for the default
- *       tenant's events, except after a violated foreign key. If another type passes a failed event, the status says so
- *       until a rebuild.
+ *       process. A transactional handler of several entity types without {@code maxAttempts} does the same within each tenant,
+ *       except after a violated foreign key. If another type passes a failed event, the status says so until a rebuild.
  *   <li>A graceful stop repeats no call that succeeds within its timeout, which is 30 seconds by default.
  *   <li>A process starts no call once another process may have taken over its work.
  *   <li>A crash repeats at most the running calls and about two seconds of finished work.
