@@ -121,7 +121,7 @@ final class OrderChecker {
         known.failing.clear(event.index());
         if (isFirst && isCovered(target, DeliveryChecker.partitionOf(lease))) {
             String later = known.passedBy.get(event.index());
-            if (later != null && !replacesFiltered(target, id)) {
+            if (later != null && !replacesFiltered(target, id) && !wasDiscarded(target, event)) {
                 violations.violated(Invariant.APPEND_ORDER, target + " applied " + event + " after " + later);
             }
             if (!fillsHole(target, id)) {
@@ -187,6 +187,12 @@ final class OrderChecker {
             EntityModel entityModel = target.entityModel(no);
             return entityModel.gate >= event.version() || entityModel.discarded.contains(event.version());
         });
+    }
+
+    /** A discard leaves no gate, so an owner that starts again at the stored cursor can deliver the event after all. */
+    private boolean wasDiscarded(AttachmentModel target, Committed event) {
+        return logs.entityNumbers(event.entity())
+                .anyMatch(no -> target.entityModel(no).discarded.contains(event.version()));
     }
 
     /** An event that the filter had rejected can arrive after all: as an erasure's tombstone, or once a deploy widens the filter. */
