@@ -155,8 +155,7 @@ final class DeliveryProblemFinder {
                         + (child.isStrict()
                                 ? ". fanout retries, and the strict order holds all later events of the partition."
                                 : isJoin && event != null
-                                        ? ". fanout retries, and holds " + heldBy(event)
-                                                + ", because the handler joins entities."
+                                        ? ". fanout retries. The handler joins entities, so " + heldBy(event)
                                         : ". fanout retries, and may park an event that keeps failing.");
         if (event != null) {
             summary += ProblemText.naming(event)
@@ -169,6 +168,9 @@ final class DeliveryProblemFinder {
                             && partitions.size() == 1
                             && !Set.of("STREAM", "QUEUE")
                                     .contains(child.attachment().kind()))) {
+                remedy += kind == Kind.HANGING
+                        ? ""
+                        : " After a fix, `" + ProblemText.retryCommand(child.name(), event) + "` retries at once.";
                 remedy += " Only if this event can never succeed, " + (kind == Kind.HANGING ? "first " : "")
                         + "give it up with `" + ProblemText.discardCommand(child.name(), event) + "`.";
             }
@@ -187,8 +189,9 @@ final class DeliveryProblemFinder {
 
     private static String heldBy(FailedEvent event) {
         return event.entity().tenant().equals(EntityRef.DEFAULT_TENANT)
-                ? "all later events of the partition"
-                : "at least the later events of that tenant";
+                ? "all later events of the partition wait."
+                : "that tenant's later events wait. If the join is inferred, other tenants continue up to a limit,"
+                        + " and the count of waiting events includes their applied events.";
     }
 
     /** In a partial outage the cursor advances between the failures, so none of them is current. */

@@ -34,10 +34,18 @@ final class ProblemText {
     }
 
     static String discardCommand(String child, EntityRef entity, long version) {
-        String arguments = word(child) + " " + word(entity.type()) + " " + word(entity.id());
-        String options = "--event-version " + version + tenantOption(entity);
+        return entityCommand("fanout parked discard", child, entity, " --event-version " + version);
+    }
+
+    static String retryCommand(String child, FailedEvent event) {
+        return entityCommand("fanout retry", child, event.entity(), "");
+    }
+
+    private static String entityCommand(String command, String child, EntityRef entity, String otherOptions) {
+        String arguments = " " + word(child) + " " + word(entity.type()) + " " + word(entity.id());
+        String options = otherOptions + tenantOption(entity);
         boolean likeOption = entity.type().startsWith("-") || entity.id().startsWith("-");
-        return "fanout parked discard " + (likeOption ? options + " -- " + arguments : arguments + " " + options);
+        return command + (likeOption ? options + " --" + arguments : arguments + options);
     }
 
     /** Returns the command that doubles a limit. */

@@ -50,7 +50,8 @@ public enum ProblemKind {
     STORE_DOWN(Rule.VARIES, """
             Deliveries fail. The store may be down, or the handler may fail for a single event. The cause is
             the root exception; `starved:` means that a queue's handler fails for every item. While other events of
-            the partition keep succeeding, the status shows `late` or `parked_events` instead.
+            the partition keep succeeding, the status shows `late` or `parked_events` instead, unless a call hangs or the event
+            [holds its tenant](guarantees.md#when-an-earlier-event-fails).
             Remedy: Fix the cause. fanout retries, and may park an event that keeps failing."""),
     HANDLER_FAILING(Rule.VARIES, """
             Deliveries fail with an exception that points to the code or the event, such as a `NullPointerException`,

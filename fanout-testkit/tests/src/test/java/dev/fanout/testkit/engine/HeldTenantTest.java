@@ -24,6 +24,7 @@ class HeldTenantTest extends VirtualScene {
     private Fanout<MemoryTransaction> fanout;
     private boolean fails = true;
     private int sent;
+    private int failures;
 
     @Test
     void the_status_names_the_event_while_other_tenants_are_delivered() {
@@ -39,11 +40,35 @@ class HeldTenantTest extends VirtualScene {
                     .satisfies(problem -> {
                         assertThat(problem.summary()).contains("acme/customer/c version 1");
                         assertThat(problem.severity()).isEqualTo(Status.Severity.ERROR);
+                        assertThat(problem.remedy())
+                                .containsSubsequence(
+                                        "other tenants continue up to a limit",
+                                        "includes their applied events",
+                                        "`fanout retry model customer c --tenant=acme`",
+                                        "`fanout parked discard model customer c --event-version 1 --tenant=acme`");
                     });
         }
         assertThat(sales("bolt")).isEqualTo(90);
 
         heal();
+        assertThat(sales("acme")).isEqualTo(1);
+    }
+
+    @Test
+    void a_retry_releases_the_tenant_before_the_backoff_ends() {
+        start(Settings.defaults(), stream -> stream);
+        send(List.of("acme", "bolt"));
+        time.pass(MINUTE.multipliedBy(10));
+        // The next backoff lasts up to a minute.
+        int before = failures;
+        for (int second = 0; second < 120 && failures == before; second++) {
+            time.pass(SECOND);
+        }
+
+        fails = false;
+        fanout.children().retryNow("model", new EntityRef("acme", "customer", "c"));
+        time.pass(SECOND.multipliedBy(10));
+
         assertThat(sales("acme")).isEqualTo(1);
     }
 
@@ -102,6 +127,7 @@ class HeldTenantTest extends VirtualScene {
                                         .ifPresent(
                                                 sales -> tx.put(tenant, String.valueOf(Integer.parseInt(sales) + 1)));
                             } else if (fails && tenant.equals("acme")) {
+                                failures++;
                                 throw new IllegalStateException("a bug");
                             } else {
                                 tx.put(tenant, "0");
