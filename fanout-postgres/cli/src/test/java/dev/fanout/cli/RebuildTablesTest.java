@@ -110,7 +110,7 @@ class RebuildTablesTest {
                 "insert into sale values ('by hand'); create rule kept as on update to sale do instead nothing");
 
         assertThat(run("rebuild", "revenue", "--yes").exits(Exit.FAILED.code()).err())
-                .contains("--in-place");
+                .contains("pass --in-place to empty the tables");
         run("rebuild", "revenue", "--in-place", "--beside").exits(Exit.USAGE.code());
         assertThat(database.column(IDS)).hasSize(3);
 

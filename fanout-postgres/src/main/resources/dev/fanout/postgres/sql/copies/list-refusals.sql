@@ -35,6 +35,8 @@ select 'the role ' || current_user || ' lacks USAGE on the sequence ' || s.name 
 union all
 select 'the role ' || current_user || ' cannot create the schema of the copies: grant CREATE on the database ' || current_database()
  where not pg_catalog.has_database_privilege(current_database(), 'CREATE')
+   -- Row security rules out copies, so the grant would not help.
+   and not exists (select from live where pg_catalog.row_security_active(oid))
 union all
 select 'the publication ' || p.pubname || ' is FOR ALL TABLES, and its subscribers lack the copies'
   from pg_catalog.pg_publication p where p.puballtables

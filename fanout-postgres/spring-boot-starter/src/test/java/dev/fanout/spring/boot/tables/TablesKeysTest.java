@@ -120,7 +120,7 @@ class TablesKeysTest {
         database.execute(publication);
         assertThatThrownBy(shop::startRebuild)
                 .isInstanceOf(StartRefusedException.class)
-                .hasMessageContainingAll("would reject the switch's delete from sale", words, "--in-place");
+                .hasMessageContainingAll("would reject the switch's delete from sale", words, "pass IN_PLACE");
         assertThat(shop.copies()).isEmpty();
         database.execute("drop publication p");
     }

@@ -140,7 +140,10 @@ class TablesRefusalTest {
     void the_start_warns_and_a_rebuild_in_place_empties_the_tables_unless_another_refers_to_them(CapturedOutput log) {
         database.execute("create rule r as on delete to sale do instead nothing");
         shop.start().sell(3);
-        assertThat(log.getAll()).contains("beside its live tables would be refused: sale has the rule r");
+        assertThat(log.getAll())
+                .contains(
+                        "beside its live tables would be refused: sale has the rule r",
+                        "`fanout rebuild revenue --in-place`");
         assertThatThrownBy(shop::startRebuild).hasMessageContaining("pass IN_PLACE");
         shop.model.price = 2;
 

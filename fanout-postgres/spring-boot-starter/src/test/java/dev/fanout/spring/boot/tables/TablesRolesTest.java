@@ -25,6 +25,9 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.ApplicationEventPublisher;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.support.TransactionTemplate;
@@ -287,7 +290,9 @@ class TablesRolesTest {
     }
 
     @Test
-    void under_row_security_every_refusal_leads_to_a_rebuild_in_place() {
+    @ExtendWith(OutputCaptureExtension.class)
+    void under_row_security_every_refusal_leads_to_a_rebuild_in_place(CapturedOutput log) {
+        execute("revoke create on database " + database.name() + " from @app");
         execute("""
                 grant select, insert, update, delete on sale, revenue to @app;
                 alter table sale enable row level security;
@@ -300,16 +305,19 @@ class TablesRolesTest {
         shop.sell(3);
         String grant = named("`grant truncate on sale to @one`");
 
+        assertThat(log.getAll())
+                .contains("`fanout rebuild revenue --in-place`", grant)
+                .doesNotContain("grant CREATE");
         assertThatThrownBy(shop::startRebuild)
-                .hasMessageContainingAll("row security on sale", "Keep the policies", "--in-place", grant)
-                .hasMessageNotContaining("@OnReset");
+                .hasMessageContainingAll("row security on sale", "Keep the policies", "pass IN_PLACE to empty", grant)
+                .hasMessageNotContainingAny("@OnReset", "grant CREATE");
         assertThatThrownBy(() -> shop.startRebuild(Option.IN_PLACE))
-                .hasMessageContaining(grant)
+                .hasMessageContainingAll(grant, "No table has changed", "start the rebuild in place again")
                 .hasMessageNotContaining("@OnReset");
 
         execute("grant truncate on sale, revenue to @one");
         assertThatThrownBy(shop::startRebuild)
-                .hasMessageContaining("--in-place")
+                .hasMessageContaining("pass IN_PLACE")
                 .hasMessageNotContainingAny("@OnReset", "Correct that", "grant truncate");
         shop.rebuild(Option.IN_PLACE);
         assertThat(shop.total()).isEqualTo(3);
