@@ -17,6 +17,9 @@ final class FindCommand implements Action {
             "Erasing a hit deletes that whole entity everywhere: all its events and timers,"
                     + " and its copy in every handler and sink.";
 
+    private static final String MATCHING =
+            "Only a whole value with the same case matches, not a part of a longer text.";
+
     @Parameters(
             arity = "0..1",
             paramLabel = "VALUE",
@@ -42,12 +45,13 @@ final class FindCommand implements Action {
         hits.forEach(hit -> table.add(hit.tenant(), hit.type(), hit.id()));
         List<String> lines = table.linesOr("No entity" + (type == null ? "" : " of type " + type)
                 + (tenant == null ? "" : " in tenant " + tenant)
-                + " contains the value. Only a whole value with the same case matches, not a part of a longer text.");
+                + " contains the value. " + MATCHING);
         if (!hits.isEmpty()) {
             EntityRef first = hits.getFirst();
             String tenantOption = Text.tenantOption(first.tenant());
             lines.add("");
             lines.add("Found " + Text.entities(hits.size()) + ", and changed nothing. " + WARNING);
+            lines.add(MATCHING + " Search for each other spelling too.");
             lines.add("The first one's events: "
                     + session.command("trace --payloads" + tenantOption, first.type(), first.id()));
             lines.add("Its timers: " + session.command("timers" + tenantOption, first.type(), first.id()));

@@ -54,6 +54,7 @@ class FindCommandTest {
                 .contains(
                         "Found 3 entities",
                         "deletes that whole entity everywhere",
+                        "Only a whole value with the same case matches",
                         "fanout erase --tenant=acme order 7")
                 .doesNotContain("\033", ADA);
         assertThat(run.err()).contains("100 % searching").doesNotContain(ADA);
