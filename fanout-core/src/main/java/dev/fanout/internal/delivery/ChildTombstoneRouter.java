@@ -43,7 +43,8 @@ import java.util.stream.Collectors;
  * gets no tombstone if it has received a kept deletion that is the entity's last event.
  *
  * <p>If that deletion has the tombstone's type, a method without an {@code Event} would take each tombstone for
- * another deletion. It is called once: for the deletion, or else for the last tombstone.
+ * another deletion. It is called once: for the deletion, or else for the last tombstone. The window settles a
+ * withheld tombstone only together with a pending deletion, so it is decided again if that fails.
  */
 public final class ChildTombstoneRouter {
 

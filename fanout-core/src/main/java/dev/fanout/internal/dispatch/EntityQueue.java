@@ -4,6 +4,7 @@ package dev.fanout.internal.dispatch;
 import dev.fanout.internal.failure.CallBudget.Turn;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import org.jspecify.annotations.Nullable;
 
 /** The events of one entity in the {@link Window}, which guards all fields. It has at most one call at a time. */
 final class EntityQueue {
@@ -39,6 +40,10 @@ final class EntityQueue {
 
     State state = State.IDLE;
 
+    /** The call that the entity is running in. */
+    @Nullable
+    Call call;
+
     /** The kind of the next call. A redelivery is a retry. */
     Turn turn = Turn.FIRST_ATTEMPT;
 
@@ -48,6 +53,18 @@ final class EntityQueue {
     EntityQueue(long entityNo, String tenant) {
         this.entityNo = entityNo;
         this.tenant = tenant;
+    }
+
+    /** Returns the last event that waits for a call, or is in one and not acknowledged. */
+    @Nullable
+    Slot lastPending() {
+        if (call == null || !waiting.isEmpty()) {
+            return waiting.peekLast();
+        }
+        return call.slots.subList(call.settled, call.slots.size()).reversed().stream()
+                .filter(slot -> slot.record.entityNo() == entityNo)
+                .findFirst()
+                .orElse(null);
     }
 
     boolean isRequested() {

@@ -15,6 +15,7 @@ import dev.fanout.internal.store.Cursors.Parking;
 import dev.fanout.internal.store.LogRecord;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -153,6 +154,9 @@ public final class Window {
 
     private void enqueue(EntityQueue entity, Slot slot) {
         Slot last = entity.waiting.peekLast();
+        boolean isFilteredTombstone =
+                slot.disposition == Disposition.FILTERED && slot.record.event().erased();
+        Slot deletion = isFilteredTombstone ? entity.lastPending() : null;
         if (slot.disposition == Disposition.PENDING) {
             if (latestOnly && last != null && last.failure == null && slot.failure == null) {
                 last.disposition = Disposition.GATED;
@@ -164,6 +168,10 @@ public final class Window {
         } else if (slot.isRedelivery() && last != null) {
             // Parked events are released up to a version, so this one must wait for the earlier ones.
             last.settles(slot);
+        } else if (deletion != null && !deletion.isRedelivery()) {
+            // The tombstone is needless only if the deletion before it succeeds. Otherwise it is evicted or parked with
+            // the deletion, and filtered again, so that a discard of the deletion cannot lose the erasure.
+            deletion.settles(slot);
         } else {
             slot.forEach(one -> settle(entity, one));
         }
@@ -216,6 +224,7 @@ public final class Window {
         for (EntityQueue entity : call.entities) {
             unqueue(entity);
             entity.state = State.RUNNING;
+            entity.call = call;
         }
     }
 
@@ -226,6 +235,7 @@ public final class Window {
         }
         for (EntityQueue entity : call.entities) {
             entity.state = State.IDLE;
+            entity.call = null;
             queue(entity);
             removeIfEmpty(entity);
         }
@@ -340,6 +350,7 @@ public final class Window {
         List<Slot> removed = new ArrayList<>();
         entity.waiting.forEach(slot -> slot.forEach(removed::add));
         entity.waiting.clear();
+        removed.sort(Comparator.comparingLong(Slot::version));
         removed.forEach(slot -> entity.version = Math.min(entity.version, slot.version() - 1));
         return removed;
     }

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.zaxxer.hikari.HikariDataSource;
+import dev.fanout.Children.DiscardResult;
 import dev.fanout.EntityRef;
 import dev.fanout.Event;
 import dev.fanout.Rebuild;
@@ -30,6 +31,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
@@ -48,6 +50,7 @@ class TombstoneDeliveryTest {
     private static final List<String> CALLS = new CopyOnWriteArrayList<>();
     private static final Set<String> ADDRESSES = ConcurrentHashMap.newKeySet();
     private static final AtomicBoolean FAILS = new AtomicBoolean();
+    private static final Set<String> FAILED = ConcurrentHashMap.newKeySet();
 
     @FanoutEvent(type = "order.placed", entity = "order", id = "no")
     record Placed(long no, String address) {}
@@ -112,6 +115,47 @@ class TombstoneDeliveryTest {
 
         void giveUp(Deleted order, String cause) {
             CALLS.add("gave up " + order.no());
+        }
+    }
+
+    static class Retrying {
+        static final List<String> NAMES = List.of("serial", "concurrent", "external", "batch", "parking");
+
+        @FanoutHandler("serial")
+        @Transactional
+        void serial(Deleted order) {
+            delete("serial");
+        }
+
+        @FanoutHandler(value = "concurrent", concurrency = "2")
+        @Transactional
+        void concurrent(Deleted order) {
+            delete("concurrent");
+        }
+
+        @FanoutHandler("external")
+        void external(Deleted order) {
+            delete("external");
+        }
+
+        @FanoutHandler("batch")
+        @Transactional
+        void batch(List<Deleted> orders) {
+            orders.forEach(_ -> delete("batch"));
+        }
+
+        @FanoutHandler(value = "parking", maxAttempts = "50")
+        @Transactional
+        void parking(Deleted order) {
+            delete("parking");
+        }
+
+        private static void delete(String handler) {
+            if (FAILS.get()) {
+                FAILED.add(handler);
+                throw new IllegalStateException("down");
+            }
+            CALLS.add(handler);
         }
     }
 
@@ -212,6 +256,7 @@ class TombstoneDeliveryTest {
         this.pool = database.pool(20);
         CALLS.clear();
         ADDRESSES.clear();
+        FAILED.clear();
         FAILS.set(false);
     }
 
@@ -289,6 +334,60 @@ class TombstoneDeliveryTest {
             drain(context);
             assertThat(CALLS).containsExactly("refund 1");
         });
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true, false", "true, true", "false, false", "false, true"})
+    void a_deletion_that_fails_until_after_the_erasure_leads_to_one_call(boolean discards, boolean restarts) {
+        var application = application(Retrying.class).withPropertyValues("fanout.retry-backoff-cap=1s");
+        application.run(TombstoneDeliveryTest::drain);
+        appendOnly(Retrying.class).run(context -> {
+            publish(context, new Placed(1, "London"), new Deleted(1));
+            engine(context).erase(order(1));
+        });
+        FAILS.set(true);
+        if (restarts) {
+            application.run(_ -> awaitFailures());
+        }
+
+        application.run(context -> {
+            awaitFailures();
+            for (String handler : discards ? Retrying.NAMES : List.<String>of()) {
+                await().atMost(TIMEOUT)
+                        .until(() -> engine(context).children().discardEvent(handler, order(1), 2, TIMEOUT)
+                                == DiscardResult.DISCARDED);
+            }
+            FAILS.set(false);
+
+            await().atMost(TIMEOUT).untilAsserted(() -> assertThat(CALLS).containsAll(Retrying.NAMES));
+            await().atMost(TIMEOUT)
+                    .until(() -> engine(context).children().parked("parking").isEmpty());
+            drain(context);
+            assertThat(CALLS).containsExactlyInAnyOrderElementsOf(Retrying.NAMES);
+        });
+    }
+
+    @Test
+    void a_method_gets_an_erasure_that_arrives_between_its_failure_and_the_discard() {
+        application(Retrying.class)
+                .withPropertyValues("fanout.retry-backoff-cap=1s")
+                .run(context -> {
+                    FAILS.set(true);
+                    publish(context, new Placed(1, "London"), new Deleted(1));
+                    awaitFailures();
+                    engine(context).erase(order(1));
+                    awaitFailures();
+
+                    for (String handler : Retrying.NAMES) {
+                        await().atMost(TIMEOUT)
+                                .until(() -> engine(context).children().discardEvent(handler, order(1), 2, TIMEOUT)
+                                        == DiscardResult.DISCARDED);
+                    }
+                    FAILS.set(false);
+
+                    await().atMost(TIMEOUT)
+                            .untilAsserted(() -> assertThat(CALLS).containsExactlyInAnyOrderElementsOf(Retrying.NAMES));
+                });
     }
 
     @Test
@@ -424,6 +523,11 @@ class TombstoneDeliveryTest {
                 .withPropertyValues("fanout.poll-interval=100ms", "fanout.reconcile-interval=200ms")
                 .withConfiguration(AutoConfigurations.of(FanoutTransactionAutoConfiguration.class))
                 .withUserConfiguration(Transactions.class);
+    }
+
+    private static void awaitFailures() {
+        FAILED.clear();
+        await().atMost(TIMEOUT).untilAsserted(() -> assertThat(FAILED).containsAll(Retrying.NAMES));
     }
 
     private static void place(ApplicationContext context, int orders) {
