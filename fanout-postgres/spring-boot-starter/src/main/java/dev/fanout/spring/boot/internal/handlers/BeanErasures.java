@@ -21,6 +21,7 @@ final class BeanErasures {
     private final EventRoutes methods;
     private final String child;
     private final boolean isReadModel;
+    private final boolean hasTables;
     private final SkippedErasures problems;
     private volatile @Nullable Fanout<?> fanout;
 
@@ -29,8 +30,10 @@ final class BeanErasures {
      *
      * @param child the child's name, followed by the instance if a queue has several beans
      * @param isReadModel whether a rebuild empties the bean's store, through its {@code tables} or {@code @OnReset} method
+     * @param hasTables whether a rebuild fills copies, whose switch waits while they have fewer rows
      */
-    BeanErasures(DeclaredBean bean, EventRoutes methods, String child, boolean isReadModel) {
+    BeanErasures(DeclaredBean bean, EventRoutes methods, String child, boolean isReadModel, boolean hasTables) {
+        this.hasTables = hasTables;
         this.bean = bean;
         this.methods = methods;
         this.child = child.substring(0, Math.min(child.length(), 200));
@@ -90,23 +93,25 @@ final class BeanErasures {
         String type = event.type();
         if (engine != null) {
             String lack = methods.handles(type) ? "only a method that needs a payload" : "no method";
-            problems.report(engine, type, bean + " of '" + child + "' has " + lack, remedy(type));
+            problems.report(engine, type, bean + " of '" + child + "' had " + lack, remedy(type));
         }
         return true;
     }
 
     private String remedy(String type) {
-        String then =
-                isReadModel ? "run `fanout rebuild " + child + "`" : "delete the data of the entities erased so far";
+        String rebuild = "`fanout rebuild " + child;
+        String then = hasTables
+                ? "run " + rebuild + " --accept-fewer-rows`, or under row security " + rebuild + " --in-place`"
+                : isReadModel ? "run " + rebuild + "`" : "delete the data of the entities erased so far";
         if (methods.handles(type)) {
-            return "Add an Event parameter to that method, or a List<Event> if it takes a list, and delete the entity's"
-                    + " data if event.erased(). The payload is then null. Then " + then;
+            return "Add an Event parameter to that method, or a List<Event> if it takes a list, unless it has one."
+                    + " Delete the entity's data if event.erased(). The payload is then null. Then " + then;
         }
         return (methods.usesOnEvent()
-                        ? "Add an @OnEvent(\"" + type + "\") method"
-                        : "Add a @FanoutHandler(\"" + child + "\") method for a @FanoutEvent of that type (with only"
-                                + " the id and the tenant, and the same @Transactional as its other methods)")
-                + " that deletes the entity's data, and " + then
+                        ? "Give the bean an @OnEvent(\"" + type + "\") method"
+                        : "Give the bean a @FanoutHandler(\"" + child + "\") method for a @FanoutEvent of that type"
+                                + " (with only the id and the tenant, and the same @Transactional as its other methods)")
+                + " that deletes the entity's data, unless it has one. Then " + then
                 + ". If the bean stores nothing, leave the method empty";
     }
 }

@@ -215,7 +215,7 @@ record ConsumerDefinition(
                 && instance.id().equals("default")
                 && instance.tenant().equals(EntityRef.DEFAULT_TENANT);
         String suffix = instance == null || isDefault ? "" : "/" + instance.tenant() + "/" + instance.id();
-        return new BeanErasures(bean, methods, queue.name() + suffix, false);
+        return new BeanErasures(bean, methods, queue.name() + suffix, false, false);
     }
 
     /** Obtains and checks the bean. */

@@ -22,7 +22,7 @@ record ProjectionDefinition(
         EventRoutes methods = EventRoutes.of(bean, bean.type(), role, ProjectionTarget.interfaceOf(bean.type(), role));
         ChildSpec<Connection> child = options(bean, annotation, methods);
         boolean rebuildsInPlace = methods.canReset() && !Generations.class.isAssignableFrom(bean.type());
-        BeanErasures erasures = new BeanErasures(bean, methods, child.name(), rebuildsInPlace);
+        BeanErasures erasures = new BeanErasures(bean, methods, child.name(), rebuildsInPlace, false);
         EventRoutes fallback = methods.toFallbacks(bean, role, annotation.fallback());
         Stream<MethodTransaction> transactions = ProjectionTarget.receivers(bean.type(), role, methods)
                 .flatMap(method -> MethodTransaction.of(bean, method).stream());

@@ -36,6 +36,8 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.context.ApplicationContext;
@@ -298,6 +300,26 @@ class ErasureMethodsTest {
             assertThat(unhandled(context)).isEmpty();
         });
         assertThat(CALLS).isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"--accept-fewer-rows, ACCEPT_FEWER_ROWS", "--in-place, IN_PLACE"})
+    void each_rebuild_that_the_remedy_names_removes_the_data_and_the_error(String flag, Option option) {
+        application(Addresses.class).run(context -> {
+            place(context, "1");
+            place(context, "2");
+            erase(context, "1");
+        });
+        application(Addresses.class, AddressErasures.class).run(context -> {
+            Problem problem = problems(context).getFirst();
+            assertThat(problem.cause()).contains("had no method");
+            assertThat(problem.remedy()).contains("unless it has one", "`fanout rebuild addresses " + flag + "`");
+
+            rebuild(context, "addresses", option);
+
+            assertThat(database.column("select line from address")).containsExactly("street 2");
+            assertThat(unhandled(context)).isEmpty();
+        });
     }
 
     @Test
