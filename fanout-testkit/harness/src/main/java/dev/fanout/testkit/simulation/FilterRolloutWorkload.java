@@ -45,7 +45,7 @@ final class FilterRolloutWorkload implements FeatureWorkload {
     /** The wide filter covers the second one, but not the third. */
     private final List<Filter> releases;
 
-    private final Map<Node, Filter> filters = new IdentityHashMap<>();
+    private final IdentityHashMap<Node, Filter> filters = new IdentityHashMap<>();
     private @Nullable Cluster cluster;
     private @Nullable Declared wide;
     private @Nullable Declared last;
