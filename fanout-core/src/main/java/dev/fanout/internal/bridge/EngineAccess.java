@@ -100,6 +100,9 @@ public final class EngineAccess {
         /** Declares the periodic work of a child. */
         void periodicWork(String child, PeriodicWork work);
 
+        /** Names a payload class of a child, so that the start refuses a later release that renames a property. */
+        void payload(String child, String route, Predicate<String> types, Class<?> payload);
+
         /** Limits a transactional child to one call at a time across all partitions and processes. */
         void serial(String child);
 

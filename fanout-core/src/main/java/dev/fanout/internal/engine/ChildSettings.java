@@ -65,7 +65,7 @@ record ChildSettings<T>(EngineConfig<T> config, ChildRegistry<T> children, ToInt
             all.put("latestOnly", child.isLatestOnly());
             all.put("transactionPerEvent", child.transactional() == null ? null : commitsEachEvent(child));
         }
-        Map<String, String> texts = new HashMap<>();
+        Map<String, String> texts = new HashMap<>(config.propertySets().of(child.name()));
         all.forEach((name, value) -> texts.put(name, Causes.storable(Objects.toString(value, ""))));
         return texts;
     }

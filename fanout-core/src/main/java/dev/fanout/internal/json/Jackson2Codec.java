@@ -24,13 +24,14 @@ import java.lang.reflect.Type;
 import java.time.Month;
 import java.time.OffsetDateTime;
 import java.time.ZonedDateTime;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /** Reads and writes with Jackson 2. Safe for use by many threads. */
-public final class Jackson2Codec implements Codec, BoundedEncoder, MemberEncoder {
+public final class Jackson2Codec implements Codec, BoundedEncoder, MemberEncoder, PropertyNames {
 
     private static final String UNWRAPPED = "mapper.copy().disable(SerializationFeature.WRAP_ROOT_VALUE)"
             + ".disable(DeserializationFeature.UNWRAP_ROOT_VALUE)";
@@ -206,18 +207,18 @@ public final class Jackson2Codec implements Codec, BoundedEncoder, MemberEncoder
     }
 
     @Override
+    @SuppressWarnings("unchecked") // Class.cast would reject the wrapper of a primitive type.
     public <P> @Nullable P decode(String json, Class<P> type) {
-        refuseLostFields(json, type);
-        try {
-            return renames.decode(json, () -> read(json, type));
-        } catch (JsonProcessingException failure) {
-            throw JacksonExceptionRedactor.wrap("JSON does not fit " + type.getName(), failure);
-        }
+        return (P) decodeGeneric(json, type);
     }
 
     @Override
     public @Nullable Object decodeGeneric(String json, Type type) {
-        refuseLostFields(json, type);
+        Optional<String> problem =
+                lostOnRead.computeIfAbsent(type, _ -> new Jackson2DecodeCheck(mapper).lostFields(type));
+        if (problem.isPresent() && PayloadClasses.hasContent(json)) {
+            throw PayloadClasses.undecodable(type.getTypeName(), problem.get());
+        }
         try {
             return renames.decode(json, () -> read(json, type));
         } catch (JsonProcessingException failure) {
@@ -225,20 +226,16 @@ public final class Jackson2Codec implements Codec, BoundedEncoder, MemberEncoder
         }
     }
 
-    @SuppressWarnings("TypeParameterUnusedInFormals") // As in Jackson's readValue.
-    private <P> @Nullable P read(String json, Type type) throws JsonProcessingException {
+    private @Nullable Object read(String json, Type type) throws JsonProcessingException {
         JavaType target = mapper.constructType(type);
         return mapper.getDeserializationConfig().useRootWrapping() && Trees.includesWrapper(target.getRawClass(), json)
                 ? mapper.readerFor(target).withoutRootName().readValue(json)
                 : mapper.readValue(json, target);
     }
 
-    private void refuseLostFields(String json, Type type) {
-        Optional<String> problem =
-                lostOnRead.computeIfAbsent(type, _ -> new Jackson2DecodeCheck(mapper).lostFields(type));
-        if (problem.isPresent() && PayloadClasses.hasContent(json)) {
-            throw PayloadClasses.undecodable(type.getTypeName(), problem.get());
-        }
+    @Override
+    public Map<String, List<String>> propertyNames(Class<?> type) {
+        return new Jackson2DecodeCheck(mapper).propertyNames(type);
     }
 
     @Override
@@ -275,17 +272,14 @@ public final class Jackson2Codec implements Codec, BoundedEncoder, MemberEncoder
     }
 
     private void check(JsonToken token, JsonParser parser, boolean skipTextCheck) throws IOException {
+        int digits = strict.streamReadConstraints().getMaxNumberLength();
         String refusal = switch (token) {
             case VALUE_STRING, FIELD_NAME -> skipTextCheck ? null : JsonbValidator.checkText(parser.getText());
-            case VALUE_NUMBER_INT, VALUE_NUMBER_FLOAT -> JsonbValidator.checkNumber(parser.getText(), digits());
+            case VALUE_NUMBER_INT, VALUE_NUMBER_FLOAT -> JsonbValidator.checkNumber(parser.getText(), digits);
             default -> null;
         };
         if (refusal != null) {
             throw new CodecException("it holds " + refusal, null);
         }
-    }
-
-    private int digits() {
-        return strict.streamReadConstraints().getMaxNumberLength();
     }
 }

@@ -18,8 +18,11 @@ import java.lang.reflect.Type;
 import java.util.Collections;
 import java.util.IdentityHashMap;
 import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /** Inspects the deserializers of Jackson 2 for a type and its properties. Creates no instance of the type. */
@@ -54,6 +57,22 @@ final class Jackson2DecodeCheck {
         } catch (JsonMappingException invalid) {
             return Optional.empty(); // decoding reports it
         }
+    }
+
+    Map<String, List<String>> propertyNames(Type type) {
+        Map<String, List<String>> names = new TreeMap<>();
+        try {
+            var found = context.findContextualValueDeserializer(mapper.constructType(type), null);
+            if ((found.getDelegatee() == null ? found : found.getDelegatee()) instanceof BeanDeserializerBase bean) {
+                bean.properties().forEachRemaining(one -> {
+                    var aliases = one.findAliases(context.getConfig()).stream().map(alias -> alias.getSimpleName());
+                    names.put(one.getName(), aliases.toList());
+                });
+            }
+        } catch (JsonMappingException _) {
+            // decoding reports it
+        }
+        return names;
     }
 
     private static @Nullable String lostFields(BeanDeserializerBase bean) {

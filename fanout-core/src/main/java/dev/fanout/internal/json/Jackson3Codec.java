@@ -5,6 +5,7 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import dev.fanout.Codec;
 import dev.fanout.CodecException;
 import java.lang.reflect.Type;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -26,7 +27,7 @@ import tools.jackson.databind.cfg.EnumFeature;
 import tools.jackson.databind.json.JsonMapper;
 
 /** Reads and writes with Jackson 3. Safe for use by many threads. */
-public final class Jackson3Codec implements Codec, BoundedEncoder, MemberEncoder {
+public final class Jackson3Codec implements Codec, BoundedEncoder, MemberEncoder, PropertyNames {
 
     private static final Logger LOG = LoggerFactory.getLogger(Jackson3Codec.class);
     private static final String UNWRAPPED = "mapper.rebuild().disable(SerializationFeature.WRAP_ROOT_VALUE)"
@@ -165,18 +166,18 @@ public final class Jackson3Codec implements Codec, BoundedEncoder, MemberEncoder
     }
 
     @Override
+    @SuppressWarnings("unchecked") // Class.cast would reject the wrapper of a primitive type.
     public <P> @Nullable P decode(String json, Class<P> type) {
-        refuseLostFields(json, type);
-        try {
-            return renames.decode(json, () -> read(json, type));
-        } catch (JacksonException failure) {
-            throw JacksonExceptionRedactor.wrap("JSON does not fit " + type.getName(), failure);
-        }
+        return (P) decodeGeneric(json, type);
     }
 
     @Override
     public @Nullable Object decodeGeneric(String json, Type type) {
-        refuseLostFields(json, type);
+        Optional<String> problem =
+                lostOnRead.computeIfAbsent(type, _ -> new Jackson3DecodeCheck(mapper).lostFields(type));
+        if (problem.isPresent() && PayloadClasses.hasContent(json)) {
+            throw PayloadClasses.undecodable(type.getTypeName(), problem.get());
+        }
         try {
             return renames.decode(json, () -> read(json, type));
         } catch (JacksonException failure) {
@@ -184,20 +185,16 @@ public final class Jackson3Codec implements Codec, BoundedEncoder, MemberEncoder
         }
     }
 
-    @SuppressWarnings("TypeParameterUnusedInFormals") // As in Jackson's readValue.
-    private <P> @Nullable P read(String json, Type type) {
+    private @Nullable Object read(String json, Type type) {
         JavaType target = mapper.constructType(type);
         return mapper.deserializationConfig().useRootWrapping() && Trees.includesWrapper(target.getRawClass(), json)
                 ? mapper.readerFor(target).withoutRootName().readValue(json)
                 : mapper.readValue(json, target);
     }
 
-    private void refuseLostFields(String json, Type type) {
-        Optional<String> problem =
-                lostOnRead.computeIfAbsent(type, _ -> new Jackson3DecodeCheck(mapper).lostFields(type));
-        if (problem.isPresent() && PayloadClasses.hasContent(json)) {
-            throw PayloadClasses.undecodable(type.getTypeName(), problem.get());
-        }
+    @Override
+    public Map<String, List<String>> propertyNames(Class<?> type) {
+        return new Jackson3DecodeCheck(mapper).propertyNames(type);
     }
 
     @Override
@@ -244,17 +241,14 @@ public final class Jackson3Codec implements Codec, BoundedEncoder, MemberEncoder
     }
 
     private void check(JsonToken token, JsonParser parser, boolean skipTextCheck) {
+        int digits = strict.streamReadConstraints().getMaxNumberLength();
         String refusal = switch (token) {
             case VALUE_STRING, PROPERTY_NAME -> skipTextCheck ? null : JsonbValidator.checkText(parser.getString());
-            case VALUE_NUMBER_INT, VALUE_NUMBER_FLOAT -> JsonbValidator.checkNumber(parser.getString(), digits());
+            case VALUE_NUMBER_INT, VALUE_NUMBER_FLOAT -> JsonbValidator.checkNumber(parser.getString(), digits);
             default -> null;
         };
         if (refusal != null) {
             throw new CodecException("it holds " + refusal, null);
         }
-    }
-
-    private int digits() {
-        return strict.streamReadConstraints().getMaxNumberLength();
     }
 }

@@ -7,9 +7,11 @@ import java.util.Collections;
 import java.util.IdentityHashMap;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -64,6 +66,22 @@ final class Jackson3DecodeCheck {
         } catch (DatabindException invalid) {
             return Optional.empty(); // decoding reports it
         }
+    }
+
+    Map<String, List<String>> propertyNames(Type type) {
+        Map<String, List<String>> names = new TreeMap<>();
+        try {
+            var found = context.findContextualValueDeserializer(mapper.constructType(type), null);
+            if ((found.getDelegatee() == null ? found : found.getDelegatee()) instanceof BeanDeserializerBase bean) {
+                bean.properties().forEachRemaining(one -> {
+                    var aliases = one.findAliases(context.getConfig()).stream().map(alias -> alias.getSimpleName());
+                    names.put(one.getName(), aliases.toList());
+                });
+            }
+        } catch (DatabindException _) {
+            // decoding reports it
+        }
+        return names;
     }
 
     private static @Nullable String lostFields(BeanDeserializerBase bean) {

@@ -224,7 +224,7 @@ public interface Attachments {
     /** Stores a declared delay and ends any override, if the stored delay is still {@code expected}. Fences the owners. */
     boolean adoptDelay(String child, Duration expected, Duration declared);
 
-    // The declared settings, which only operators read
+    // The declared settings, which operators and the next start read
 
     /**
      * Stores settings by attachment number and name, and keeps those with other names. It may skip an attachment that is

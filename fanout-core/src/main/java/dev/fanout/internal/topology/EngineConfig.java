@@ -65,6 +65,7 @@ public record EngineConfig<T>(
         Set<String> serialChildren,
         Set<String> impliedHistory,
         WaitHook beforeWait,
+        PropertySets propertySets,
         HandlerDeclarations handlers) {
 
     /** Copies the collections. */

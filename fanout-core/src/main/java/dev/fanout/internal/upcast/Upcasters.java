@@ -225,6 +225,12 @@ public final class Upcasters {
                 .toList();
     }
 
+    /** Returns the current revision of the only matching type. For several, it grows with each of their revisions. */
+    public int revision(Predicate<String> types) {
+        var matching = currentRevisions.keySet().stream().filter(types);
+        return 1 + matching.mapToInt(type -> currentRevision(type) - 1).sum();
+    }
+
     private int currentRevision(String type) {
         return currentRevisions.getOrDefault(type, 1);
     }

@@ -275,6 +275,7 @@ final class LayoutTable {
     /** Gives an attached child a new attachment number and epoch for a backfill. */
     Attachment renew(Attachment child, String epoch) {
         Attachment renewed = AttachmentCopies.renewed(child, attachmentNo(), child.child(), child.generation(), epoch);
+        storeSettings(renewed.no(), settings(child.no()));
         storeDropBehind(renewed.no(), dropsBehind(child));
         inclusions.setDivergence(renewed, inclusions.divergence(child));
         change(child.child(), stored -> new Stored(renewed, stored.state(), true));
@@ -300,6 +301,9 @@ final class LayoutTable {
         Stored stored = child(replacement.child()).orElseThrow();
         Attachment serving = AttachmentCopies.delayed(
                 AttachmentCopies.named(replacement, old.child(), old.formerNames()), old.delay());
+        Map<String, String> own = settings(replacement.no());
+        storeSettings(replacement.no(), settings(old.no()));
+        storeSettings(replacement.no(), own);
         removeGeneration(replacement);
         Stored served = new Stored(serving, stored.state(), stored.needsRebuild());
         undoLog.put(children, old.child(), with(served, serving));

@@ -1,4 +1,4 @@
--- Reads the declared settings of an attached child.
+-- Reads the declared settings of an attached child. A start calls it before it migrates, when the column may not exist.
 -- Parameters: 1 child
 -- Reads: attachment by its name · Locks: nothing
-select a.settings::text from ${schema}.attachment a where a.child = ? and a.detached_at is null
+select coalesce(pg_catalog.to_jsonb(a) ->> 'settings', '{}') from ${schema}.attachment a where a.child = ? and a.detached_at is null

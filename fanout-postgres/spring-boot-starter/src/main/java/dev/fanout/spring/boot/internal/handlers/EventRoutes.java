@@ -4,6 +4,7 @@ package dev.fanout.spring.boot.internal.handlers;
 import dev.fanout.Event;
 import dev.fanout.Filter;
 import dev.fanout.Outcome;
+import dev.fanout.internal.bridge.EngineAccess;
 import dev.fanout.spring.boot.FanoutEvent;
 import dev.fanout.spring.boot.OnEvent;
 import dev.fanout.spring.boot.OnReset;
@@ -267,6 +268,13 @@ final class EventRoutes {
         Route route = routeOf(event.type(), method -> method.takes(event));
         if (route != null) {
             Objects.requireNonNull(route.fallback()).invocableOn(bean, instance).call(instance, event, cause, tx);
+        }
+    }
+
+    void declarePayloads(EngineAccess.Declarations engine, String child, String prefix) {
+        for (Route route : routes) {
+            Class<?> payload = route.handler().payloadClass();
+            engine.payload(child, prefix + route.pattern(), route.types()::passesType, payload);
         }
     }
 

@@ -1,0 +1,27 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.internal.json;
+
+import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+
+/** A codec that knows the top-level JSON names that it reads into a class. */
+public interface PropertyNames {
+
+    /** Returns the aliases by sorted name. Empty for a map, an abstract type, or a class with its own deserializer. */
+    Map<String, List<String>> propertyNames(Class<?> type);
+
+    /** Returns the names that a class lists in {@code @JsonIgnoreProperties}. */
+    static Stream<String> ignoredBy(Class<?> type) {
+        return PayloadClasses.hierarchy(type)
+                .flatMap(owner -> Stream.ofNullable(owner.getAnnotation(JsonIgnoreProperties.class)))
+                .flatMap(annotation -> Stream.of(annotation.value()));
+    }
+
+    /** Returns false if a class reads further top-level names through an unwrapped field. */
+    static boolean isFlat(Class<?> type) {
+        return PayloadClasses.fields(type).stream().noneMatch(field -> field.isAnnotationPresent(JsonUnwrapped.class));
+    }
+}
