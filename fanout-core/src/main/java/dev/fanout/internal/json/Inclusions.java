@@ -21,8 +21,8 @@ final class Inclusions {
     private Inclusions() {}
 
     /**
-     * Replaces a mapper's default inclusion with one that omits at most the nulls of properties. A null that is omitted
-     * by default must still be written unless {@link #startsNull} holds.
+     * Replaces a mapper's default inclusion with one that omits at most the nulls of properties. Such a null must
+     * still be written unless {@link #startsNull} holds.
      */
     static JsonInclude.Value byDefault(JsonInclude.Value inclusion) {
         JsonInclude.Value all = replace(inclusion, Include.USE_DEFAULTS);
@@ -53,11 +53,11 @@ final class Inclusions {
     }
 
     /**
-     * Returns whether a class's annotation compares its properties with those of a new instance. Jackson then writes a
-     * null that replaces an initial value, and the copy must write it too.
+     * Returns whether Jackson passes null to a constructor for a missing property, so that an annotation may omit the
+     * null. Kotlin passes the parameter's default value instead.
      */
-    static boolean comparesWithNewInstance(@Nullable JsonInclude annotation) {
-        return annotation != null && annotation.value() == Include.NON_DEFAULT;
+    static boolean passesNull(Class<?> owner, boolean isParameter) {
+        return (owner.isRecord() || isParameter) && !PayloadClasses.isKotlin(owner);
     }
 
     /**

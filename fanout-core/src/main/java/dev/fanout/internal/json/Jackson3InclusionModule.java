@@ -111,11 +111,14 @@ final class Jackson3InclusionModule extends SimpleModule {
                 SerializationConfig config, BeanDescription.Supplier supplier, List<BeanPropertyWriter> properties) {
             BeanDescription bean = supplier.get();
             JsonInclude ofClass = bean.getClassAnnotations().get(JsonInclude.class);
-            boolean compares = Inclusions.comparesWithNewInstance(ofClass);
-            boolean byDefault = config.getDefaultPropertyInclusion().getValueInclusion() == Include.NON_NULL
-                    && bean.findPropertyInclusion(JsonInclude.Value.empty()).getValueInclusion()
-                            == Include.USE_DEFAULTS;
-            Object initial = compares || (byDefault && usesDefaultConstructor(bean))
+            Include inherited =
+                    bean.findPropertyInclusion(JsonInclude.Value.empty()).getValueInclusion();
+            boolean byDefault = config.getDefaultPropertyInclusion().getValueInclusion() == Include.NON_NULL;
+            boolean custom = bean.getClassAnnotations().has(JsonDeserialize.class);
+            // A creator, a builder or a deserializer may start from other values than the default constructor.
+            Object initial = !custom
+                            && properties.stream().anyMatch(BeanPropertyWriter::willSuppressNulls)
+                            && bean.findProperties().stream().noneMatch(BeanPropertyDefinition::hasConstructorParameter)
                     ? Inclusions.orNull(() -> bean.instantiateBean(config.canOverrideAccessModifiers()))
                     : null;
             for (int i = 0; i < properties.size(); i++) {
@@ -125,13 +128,16 @@ final class Jackson3InclusionModule extends SimpleModule {
                     continue;
                 }
                 JsonInclude own = property.getAnnotation(JsonInclude.class);
-                if (byDefault && definition.findInclusion().getValueInclusion() == Include.USE_DEFAULTS) {
-                    if (!definition.couldDeserialize()
+                Include declared = definition.findInclusion().getValueInclusion();
+                Include annotated = declared == Include.USE_DEFAULTS ? inherited : declared;
+                boolean needsNull = annotated == Include.USE_DEFAULTS
+                        ? byDefault
+                        : annotated != Include.CUSTOM
+                                && !Inclusions.passesNull(
+                                        bean.getBeanClass(), !custom && definition.hasConstructorParameter());
+                if (needsNull) {
+                    if ((annotated == Include.USE_DEFAULTS && !definition.couldDeserialize())
                             || !Inclusions.startsNull(initial, property.getMember()::getValue)) {
-                        property.assignNullSerializer(NullSerializer.instance);
-                    }
-                } else if (compares && initial != null && own == null) {
-                    if (!Inclusions.startsNull(initial, property.getMember()::getValue)) {
                         property.assignNullSerializer(NullSerializer.instance);
                     }
                 } else if (definition.hasConstructorParameter()
@@ -143,12 +149,6 @@ final class Jackson3InclusionModule extends SimpleModule {
                 }
             }
             return properties;
-        }
-
-        /** A creator, a builder or a deserializer may start from other values than the default constructor. */
-        private static boolean usesDefaultConstructor(BeanDescription bean) {
-            return !bean.getClassAnnotations().has(JsonDeserialize.class)
-                    && bean.findProperties().stream().noneMatch(BeanPropertyDefinition::hasConstructorParameter);
         }
 
         private static @Nullable BeanPropertyDefinition definition(BeanDescription bean, BeanPropertyWriter property) {

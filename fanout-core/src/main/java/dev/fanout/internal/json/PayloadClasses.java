@@ -55,7 +55,7 @@ final class PayloadClasses {
                         .map(getter -> ". Jackson does not take " + getter.getName()
                                 + "() for a getter, so put @JsonProperty on its field")
                         .orElse("")
-                + (hasAnnotation(type, "Metadata") ? ". In Kotlin, remove private or write @field:JsonProperty" : "");
+                + (isKotlin(type) ? ". In Kotlin, remove private or write @field:JsonProperty" : "");
     }
 
     /** Finds a getter such as {@code geteMail()}, which IDEs generate and Jackson 3 ignores. */
@@ -124,6 +124,10 @@ final class PayloadClasses {
     /** Returns whether the starter appends the class. Any other class may be meant only for reading. */
     static boolean isPublished(Class<?> type) {
         return hasAnnotation(type, "FanoutEvent");
+    }
+
+    static boolean isKotlin(Class<?> type) {
+        return hasAnnotation(type, "Metadata");
     }
 
     private static boolean hasAnnotation(Class<?> type, String simpleName) {

@@ -309,7 +309,6 @@ class InclusionTest {
         Object mapper = mapper(JsonInclude.Value.empty());
         Filtered filtered = new Filtered("secret", Map.of("k", "secret"), new AtomicReference<>("secret"));
         User user = cleared(new NonNullUser());
-        user.roles = null;
 
         for (Codec codec : List.of(defaultCodec(), Codec.basedOn(mapper))) {
             assertThat(codec.encode(filtered))
