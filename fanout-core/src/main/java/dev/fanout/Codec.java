@@ -47,7 +47,8 @@ public interface Codec {
      *   <li>It writes empty arrays, and the nulls in maps and trees. It reads nulls even if the mapper skips or rejects
      *       them by default.
      *   <li>{@code NON_EMPTY}, {@code NON_DEFAULT} and {@code NON_ABSENT} in an annotation or a mix-in omit only nulls, as
-     *       {@code NON_NULL} does. An omitted null arrives as the field's initial value. {@code NON_ABSENT} also omits
+     *       {@code NON_NULL} does. They omit only the null of a record, of a Java constructor's parameter, or of a member
+     *       that is null in a new instance, so that no initial value replaces it. {@code NON_ABSENT} also omits
      *       an empty {@code Optional} of a record or a creator, which arrives empty.
      *   <li>A {@code CUSTOM} filter applies wherever it is set, because it may hide a secret.
      * </ul>
@@ -141,6 +142,7 @@ public interface Codec {
      *       computed getter shows it. If Jackson cannot decode the class, the object is refused if the field is set and
      *       the class has no computed getter. With Jackson 3, this includes a field with a getter such as {@code geteMail()};
      *       if that field may be a cache or a collaborator, the codec only warns.
+     *   <li>A field of a sealed type without {@code @JsonTypeInfo} has a value, and Jackson cannot decode the class.
      * </ul>
      *
      * <p>They do not check private fields without a setter, parameter or accessor, such as caches; fields of an abstract
@@ -149,7 +151,7 @@ public interface Codec {
      *
      * <p>An object whose JSON is complete is accepted even if its class reads it back incompletely, such as a {@code Dog}
      * in a property of the concrete class {@code Animal}. Correct the class and rebuild. The first value of a property whose
-     * abstract type needs {@code @JsonTypeInfo} logs a warning. So does, once per enum, a constant that would arrive as
+     * abstract type is not sealed and needs {@code @JsonTypeInfo} logs a warning. So does, once per enum, a constant that would arrive as
      * another or as null. It is refused only if {@code toString()} gives it the JSON of that other constant.
      *
      * @param value the object; may be null, which is the JSON value {@code null}

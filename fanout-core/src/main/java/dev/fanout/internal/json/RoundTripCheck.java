@@ -25,7 +25,7 @@ import org.slf4j.LoggerFactory;
  * this check encodes and decodes each suspect object and compares the copy. Records and beans whose fields all have
  * properties are never copied.
  * A payload whose JSON is complete is never refused, even if its own class cannot read it
- * back: a sink or another program may be its only reader. Thread-safe.
+ * back: a sink or another program may be its only reader. JSON that lacks a sealed type's subtype is not complete. Thread-safe.
  */
 final class RoundTripCheck {
 
@@ -226,7 +226,7 @@ final class RoundTripCheck {
         }
     }
 
-    private static CodecException refusal(String problem) {
+    static CodecException refusal(String problem) {
         return new CodecException("it can't be written as JSON: " + problem, null);
     }
 }

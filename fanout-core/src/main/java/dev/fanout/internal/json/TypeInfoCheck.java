@@ -10,6 +10,7 @@ import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.Type;
 import java.lang.reflect.WildcardType;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -22,8 +23,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Warns of a field of an abstract type whose JSON does not name the value's class. It refuses nothing, because a sink may
- * be the only reader. Each field is checked once, at its first value. Thread-safe.
+ * Finds a field of an abstract type whose JSON does not name the value's class. It refuses a sealed type, whose subtypes
+ * often have the same JSON, so that no later release could tell them apart. For another type it only warns, at the field's
+ * first value, because a sink may be the only reader. Thread-safe.
  */
 final class TypeInfoCheck {
 
@@ -32,7 +34,7 @@ final class TypeInfoCheck {
     private final Function<Class<?>, Optional<String>> decodeProblem;
     private final Predicate<Object> decodes;
 
-    /** The fields of each class that have had no value yet, with the abstract classes in their types. */
+    /** The fields of each class that have not passed the check yet, with the abstract classes in their types. */
     private final Map<Class<?>, Map<Field, List<Class<?>>>> unchecked = new ConcurrentHashMap<>();
 
     TypeInfoCheck(Function<Class<?>, Optional<String>> decodeProblem, Predicate<Object> decodes) {
@@ -56,20 +58,31 @@ final class TypeInfoCheck {
             return;
         }
         fields.forEach((field, types) -> {
-            if (hasValue(RoundTripCheck.read(field, owner)) && fields.remove(field) != null) {
-                // A creator or a deserializer of an enclosing class may choose the subclass.
-                types.stream()
-                        .filter(this::lacksTypeInfo)
-                        .findFirst()
-                        .filter(type -> !isDecodable(owner) && !decodesAsBean(payload))
-                        .ifPresent(type -> LOG.warn(
-                                "{}.{} cannot be decoded, because Jackson does not store which subtype of {} it holds."
-                                        + " Put @JsonTypeInfo and @JsonSubTypes on that type, or declare a concrete class",
-                                owner.getClass().getName(),
-                                field.getName(),
-                                type.getName()));
+            if (!hasValue(RoundTripCheck.read(field, owner))) {
+                return;
+            }
+            Class<?> type = types.stream()
+                    .filter(this::lacksTypeInfo)
+                    .max(Comparator.comparing(Class::isSealed))
+                    .orElse(null);
+            // A creator or a deserializer of an enclosing class may choose the subclass.
+            if (type == null || isDecodable(owner)) {
+                fields.remove(field);
+            } else if (type.isSealed()) {
+                // The field stays unchecked, because the next payload may enclose it in another class.
+                if (!decodesAsBean(payload)) {
+                    throw RoundTripCheck.refusal(describe(owner, field, type));
+                }
+            } else if (fields.remove(field) != null && !decodesAsBean(payload)) {
+                LOG.warn("{}", describe(owner, field, type));
             }
         });
+    }
+
+    private static String describe(Object owner, Field field, Class<?> type) {
+        return owner.getClass().getName() + "." + field.getName()
+                + " cannot be decoded, because Jackson does not store which subtype of " + type.getName() + " it holds."
+                + " Put @JsonTypeInfo and @JsonSubTypes on that type, or declare a concrete class";
     }
 
     /** A container or a generic class proves nothing, because Jackson decodes its content to maps. */

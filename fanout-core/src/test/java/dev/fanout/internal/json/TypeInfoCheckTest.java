@@ -24,7 +24,7 @@ class TypeInfoCheckTest {
 
     private static final Charge CHARGE = new Charge(1);
 
-    sealed interface Movement {}
+    interface Movement {}
 
     record Charge(int cents) implements Movement {}
 

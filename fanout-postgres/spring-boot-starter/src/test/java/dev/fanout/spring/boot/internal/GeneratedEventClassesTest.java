@@ -207,7 +207,7 @@ class GeneratedEventClassesTest {
     record Booked(Movement movement) {}
 
     @Test
-    void a_lower_case_getter_and_a_missing_type_id_lose_nothing_silently(CapturedOutput output) {
+    void a_lower_case_getter_and_a_missing_type_id_lose_nothing_silently() {
         Subscribed subscribed = new Subscribed();
         subscribed.seteMail("a");
         runner.run(context -> {
@@ -217,8 +217,8 @@ class GeneratedEventClassesTest {
             } else {
                 assertThatThrownBy(() -> codec.encode(subscribed)).hasMessageContaining("[eMail]");
             }
-            assertThat(codec.encode(new Booked(new Charge(1)))).contains("cents");
-            assertThat(output).contains("Booked.movement", "@JsonTypeInfo");
+            assertThatThrownBy(() -> codec.encode(new Booked(new Charge(1))))
+                    .hasMessageContainingAll("Booked.movement", "@JsonTypeInfo");
         });
     }
 
