@@ -38,6 +38,8 @@ import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
  * gets up to ten seconds to finish its deliveries. If the test leaves failing, parked or undelivered events, the context is
  * closed, and the next test gets a new context and database.
  *
+ * <p>With {@code fanout.migration=validate}, fanout installs its schema in that database, after the application's own migrations.
+ *
  * <p>The context fails to start if a search sink would write to an index of the real application. Set {@code fanout.index-prefix} in
  * tests. {@link FanoutTester#reset()} empties the indexes that tests have created.
  *

@@ -54,6 +54,7 @@ final class DatabaseCustomizerFactory implements ContextCustomizerFactory {
             // Registered first, so it runs last, after the pool has closed.
             beans.registerDisposableBean("fanoutTestDatabase", database::close);
             beans.registerSingleton("fanoutUnfinishedDeliveries", new UnfinishedDeliveries());
+            beans.registerSingleton("fanoutTestSchema", new SchemaInstaller(context, database));
 
             context.getEnvironment()
                     .getPropertySources()
