@@ -4,6 +4,7 @@ package dev.fanout.internal.admin;
 import static dev.fanout.internal.admin.ProblemText.count;
 
 import dev.fanout.internal.bridge.ParkedOutlook;
+import dev.fanout.internal.bridge.ParkedOutlook.Stage;
 import dev.fanout.internal.failure.FailurePolicy;
 import dev.fanout.internal.store.AttemptLimit;
 import dev.fanout.internal.store.Layout.Attachment;
@@ -61,12 +62,22 @@ record ParkedOutlooks(AttemptLimit limit, @Nullable List<Duration> schedule, boo
                         + (failures + 1 == limit.calls() ? ", and the event " + ending() : "") + "."
                 : "";
         if (state.request() == Action.DISCARD) {
-            return new ParkedOutlook("the discard is requested", Optional.empty(), warning);
+            return new ParkedOutlook("the discard is requested", Optional.empty(), warning, Stage.REQUESTED);
         }
         return new ParkedOutlook(
                 next.map(at -> describeRetry(failures, fallsBack, when(at))).orElseGet(() -> describeEnd(state)),
                 next,
-                warning);
+                warning,
+                stage(state, fallsBack));
+    }
+
+    private Stage stage(RetryState state, boolean fallsBack) {
+        if (state.request() != null) {
+            return Stage.REQUESTED;
+        } else if (limit.hasFallback() && state.failures() > 0 && !fallsBack) {
+            return Stage.BEFORE_FALLBACK;
+        }
+        return fallsBack || state.retryable() || state.automatic() ? Stage.FAILING : Stage.ENDED;
     }
 
     /** Returns the warning for a requeue of several entities. */

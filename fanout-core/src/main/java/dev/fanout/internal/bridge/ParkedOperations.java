@@ -55,8 +55,9 @@ public interface ParkedOperations {
             String child, @Nullable String instance, List<ParkedEntity> listed) {
         Map<EntityRef, ParkedOutlook> found = outlooks(
                 child, instance, listed.stream().map(ParkedEntity::entity).toList());
-        return parked ->
-                found.getOrDefault(parked.entity(), new ParkedOutlook("no longer parked", Optional.empty(), ""));
+        return parked -> found.getOrDefault(
+                parked.entity(),
+                new ParkedOutlook("no longer parked", Optional.empty(), "", ParkedOutlook.Stage.ENDED));
     }
 
     /** Returns the {@link ParkedOutlook#warning} for a requeue of one entity, or of several if it is null. */

@@ -2,6 +2,7 @@
 package dev.fanout.testkit.spring;
 
 import dev.fanout.Fanout;
+import dev.fanout.ParkedEntity;
 import dev.fanout.Queue;
 import dev.fanout.Status;
 import dev.fanout.internal.bridge.EngineAccess;
@@ -12,6 +13,7 @@ import dev.fanout.testkit.internal.SearchIndexes;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -41,6 +43,7 @@ public final class FanoutTester {
     private final ApplicationContext context;
     private final Supplier<Fanout<?>> fanout;
     private final ConsumedQueues queues;
+    private final ParkedFailures parked = new ParkedFailures();
 
     FanoutTester(ApplicationContext context) {
         this.context = context;
@@ -70,8 +73,11 @@ public final class FanoutTester {
 
     /**
      * Waits until every child of this application has processed every committed event that is due. It does not wait for a delay to
-     * pass. A parked event counts as processed and shows in the returned status. A queue has caught up when its items are enqueued;
-     * use {@link #awaitQueueEmpty} to wait for its consumers.
+     * pass. A queue has caught up when its items are enqueued; use {@link #awaitQueueEmpty} to wait for its consumers.
+     *
+     * <p>An event that is parked after an exception is not processed, so the wait fails unless a retry succeeds in time. A parked event
+     * counts as processed if the handler returned {@code Outcome.park}, if it has attempts left before its fallback, or if the test has
+     * called {@link #awaitFailure(String)} for the handler. A requeue or a discard is awaited in each case.
      *
      * <p>It also waits for the documents that result from committed changes, backfills and refreshes, except for failing documents and
      * for refreshes that are held or failing. Searches then find those documents. An index of the tests that has another mapping, or
@@ -79,16 +85,76 @@ public final class FanoutTester {
      *
      * @param timeout the maximum time to wait
      * @return the status afterwards
-     * @throws AssertionError on timeout, with each lagging child and its last failure
+     * @throws AssertionError on timeout, with each lagging child and its last failure, and the causes of parked events
      * @throws IllegalStateException if the calling thread is in a transaction
      */
     public Status awaitCaughtUp(Duration timeout) {
-        return awaitCaughtUp(timeout, FanoutTester::backlog);
+        return awaitCaughtUp(timeout, FanoutTester::backlog, true);
     }
 
-    private Status awaitCaughtUp(Duration timeout, Function<Status, List<String>> eventBacklog) {
+    /**
+     * Calls {@link #awaitFailure(String, Duration)} with a timeout of 30 seconds.
+     *
+     * @param handler the handler's name
+     * @return the cause of the failure
+     * @since 0.14.0
+     */
+    public String awaitFailure(String handler) {
+        return awaitFailure(handler, TIMEOUT);
+    }
+
+    /**
+     * Waits until a handler has parked an event or is held up by a failure, and each other child has caught up or fails too. Until the
+     * test ends or resets, {@link #awaitCaughtUp} then counts this handler's parked events as processed. It still waits for a failing
+     * event that is not parked.
+     *
+     * @param handler the handler's name; the failures of a queue's consumer are not seen
+     * @param timeout the maximum time to wait
+     * @return the cause of the failure; with several parked entities, that of the one that was parked last
+     * @throws AssertionError if the handler has not failed within the timeout, or another child lags
+     * @throws dev.fanout.UnknownChildException if there is no such handler
+     * @throws IllegalStateException if the calling thread is in a transaction
+     * @since 0.14.0
+     */
+    public String awaitFailure(String handler, Duration timeout) {
+        Failure failure = await("the expected failure is missing", timeout, () -> failure(handler), Failure::backlog);
+        parked.expect(handler);
+        SearchIndexes.refresh(fanout.get());
+        return failure.cause().orElseThrow();
+    }
+
+    private record Failure(Optional<String> cause, List<String> backlog) {}
+
+    private Failure failure(String handler) {
+        Status status = EngineAccess.lag(fanout.get());
+        List<ParkedEntity> entities = fanout.get().children().parked(handler);
+        Optional<String> cause = status.children().stream()
+                .filter(child -> child.child().equals(handler))
+                .flatMap(child -> currentFailure(child).stream())
+                .findFirst()
+                .or(() -> entities.reversed().stream().findFirst().map(ParkedEntity::cause));
+        List<String> backlog = backlog(status, child -> currentFailure(child).isEmpty());
+        if (cause.isEmpty()) {
+            backlog.addFirst("handler '" + handler + "' has no failing or parked event");
+        }
+        return new Failure(cause, backlog);
+    }
+
+    private static Optional<String> currentFailure(Status.Child child) {
+        return child.failure().filter(Status.Failure::current).map(Status.Failure::cause);
+    }
+
+    void clearExpectedFailures() {
+        parked.clearExpected();
+    }
+
+    private Status awaitCaughtUp(Duration timeout, Function<Status, List<String>> eventBacklog, boolean awaitsParked) {
         await("fanout has not caught up", timeout, () -> SearchIndexes.rebuildStale(fanout.get()), pending -> pending);
-        Status status = await("fanout has not caught up", timeout, () -> progress(eventBacklog), Progress::backlog)
+        Status status = await(
+                        "fanout has not caught up",
+                        timeout,
+                        () -> progress(eventBacklog, awaitsParked),
+                        Progress::backlog)
                 .status();
         SearchIndexes.refresh(fanout.get());
         return EngineAccess.withHealth(fanout.get(), status);
@@ -97,7 +163,7 @@ public final class FanoutTester {
     private record Progress(Status status, List<String> backlog) {}
 
     /** An event can start a refresh, which appends events, so the status is read before and after the documents. */
-    private Progress progress(Function<Status, List<String>> eventBacklog) {
+    private Progress progress(Function<Status, List<String>> eventBacklog, boolean awaitsParked) {
         Status status = EngineAccess.lag(fanout.get());
         List<String> backlog = new ArrayList<>(eventBacklog.apply(status));
         List<String> definitions = PendingDocuments.definitions(status);
@@ -105,6 +171,14 @@ public final class FanoutTester {
             backlog.addAll(PendingDocuments.describe(fanout.get().inspect(), definitions, status));
             status = EngineAccess.lag(fanout.get());
             backlog.addAll(eventBacklog.apply(status));
+        }
+        if (awaitsParked && status.children().stream().anyMatch(child -> child.parked() > 0)) {
+            backlog.addAll(parked.describe(fanout.get().children(), status));
+            if (backlog.isEmpty()) {
+                // A retry or a fallback that has just succeeded may have appended events.
+                status = EngineAccess.lag(fanout.get());
+                backlog.addAll(eventBacklog.apply(status));
+            }
         }
         return new Progress(status, backlog);
     }
@@ -128,6 +202,7 @@ public final class FanoutTester {
                     + " remove @Transactional from the test, or reset in an @AfterTransaction method");
         }
         Fanout<?> own = fanout.get();
+        clearExpectedFailures();
         CachedContexts.whileStopped(
                 context,
                 stopped -> Drained.reset(
@@ -168,9 +243,9 @@ public final class FanoutTester {
      * @throws IllegalStateException if the calling thread is in a transaction
      */
     public Status advanceTime(Duration by) {
-        awaitCaughtUp(TIMEOUT, FanoutTester::backlogWithoutFailures);
+        awaitCaughtUp(TIMEOUT, FanoutTester::backlogWithoutFailures, false);
         TestTime.advance(by, fanout.get());
-        return awaitCaughtUp(TIMEOUT, FanoutTester::backlogWithoutFailures);
+        return awaitCaughtUp(TIMEOUT, FanoutTester::backlogWithoutFailures, false);
     }
 
     /** {@link TestTime} waits for a child that has failed, unless that child waits for a retry. */

@@ -13,7 +13,7 @@ import org.springframework.test.context.support.AbstractTestExecutionListener;
 import org.springframework.test.context.support.DependencyInjectionTestExecutionListener;
 
 /**
- * Keeps one test's events from affecting the next. It clears the recorder, restores search indexes, and discards a context with unfinished deliveries: the
+ * Keeps one test's events from affecting the next. It clears the recorder and the expected failures, restores search indexes, and discards a context with unfinished deliveries: the
  * engine retries a lone failing event for a long time, and a parked entity holds back its later events.
  */
 final class IsolationListener extends AbstractTestExecutionListener {
@@ -39,6 +39,10 @@ final class IsolationListener extends AbstractTestExecutionListener {
                     .getBeansOfType(RecordingEventAppender.class, false, false)
                     .values()
                     .forEach(RecordingEventAppender::clear);
+            test.getApplicationContext()
+                    .getBeansOfType(FanoutTester.class, false, false)
+                    .values()
+                    .forEach(FanoutTester::clearExpectedFailures);
         }
     }
 
