@@ -2,6 +2,7 @@
 package com.example.testing;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.mockito.Mockito.doThrow;
 import static org.mockito.Mockito.never;
 import static org.mockito.Mockito.verify;
 
@@ -124,6 +125,17 @@ class TestingPageTest {
 
         fanout.awaitQueueEmpty("invoices", Duration.ofSeconds(30));
         assertThat(invoices.rendered()).containsExactly("7");
+    }
+    // end
+
+    // snippet: spring-test-failure
+    @Test
+    void an_order_without_an_address_is_not_confirmed() {
+        doThrow(new IllegalArgumentException("no address")).when(mailer).confirm("7");
+
+        orders.place("7");
+
+        assertThat(fanout.awaitFailure("mails")).contains("no address");
     }
     // end
 
