@@ -24,7 +24,6 @@ public final class RenamedChildProblems {
             ProblemKind.FILTER_ROLLOUT,
             ProblemKind.FOREIGN_VERSION,
             ProblemKind.ITEMS_SKIPPED,
-            ProblemKind.KAFKA_POLICY_UNKNOWN,
             ProblemKind.ORDER_BROKEN,
             ProblemKind.REBUILD_INCOMPLETE,
             ProblemKind.TIMER_SKIPPED);

@@ -10,12 +10,10 @@ import dev.fanout.internal.runtime.SanitizingLogger;
 import dev.fanout.internal.runtime.Worker;
 import dev.fanout.internal.store.Lag;
 import dev.fanout.internal.store.Platform;
-import dev.fanout.internal.store.RemedyTemplate;
 import java.time.Duration;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,9 +21,6 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Every partition does this, because each node's projection knows only the faults that it has met. A report expires
  * unless it is repeated, so it ends with the last node that has the problem.
- *
- * <p>{@code kafka_policy_unknown} records a past deletion, which a restarted sink does not know. It is therefore stored until it is
- * resolved, and only when it appears or changes: repeating it would undo a rebuild or an operator's {@code resolve}.
  */
 public final class StoreProblemReporter extends ForwardingWorker {
 
@@ -45,7 +40,6 @@ public final class StoreProblemReporter extends ForwardingWorker {
     private volatile long checkAt;
     private long renewAt;
     private boolean failing;
-    private boolean started;
 
     private StoreProblemReporter(
             Worker delivery, String child, Projection projection, Lag distances, Platform platform) {
@@ -59,9 +53,7 @@ public final class StoreProblemReporter extends ForwardingWorker {
         standIn = new StallReporter(
                 distances,
                 platform,
-                () -> platform.nanoTime() - checkAt > INTERVAL.toNanos()
-                        ? reported.stream().filter(problem -> !lasts(problem)).toList()
-                        : List.of());
+                () -> platform.nanoTime() - checkAt > INTERVAL.toNanos() ? List.copyOf(reported) : List.of());
     }
 
     /** Wraps the worker of a partition, if the child's declared projection overrides the method. */
@@ -108,37 +100,11 @@ public final class StoreProblemReporter extends ForwardingWorker {
 
     /** A sink does not know its child's name, which the command needs, and by which a rebuild resolves the report. */
     private Problem withChild(Problem problem) {
-        if (lasts(problem)) {
-            return ProblemKind.KAFKA_POLICY_UNKNOWN.problem(
-                    child + "/" + problem.subject(),
-                    problem.cause(),
-                    problem.remedy() + " Otherwise run `fanout resolve " + problem.kind() + " " + RemedyTemplate.CHILD
-                            + "/" + problem.subject() + "`.");
-        }
         return ProblemKind.of(problem.kind())
                 .filter(ProblemKind.OF_INDEX::contains)
                 .map(kind ->
                         kind.problem(child, problem.cause(), problem.remedy().replace("CHILD", child)))
                 .orElse(problem);
-    }
-
-    private static boolean lasts(Problem problem) {
-        return ProblemKind.KAFKA_POLICY_UNKNOWN.is(problem);
-    }
-
-    /** Ends the lasting problems of a child that is being rebuilt, under each of its names. */
-    public static void resolveLasting(Lag store, Stream<String> names) {
-        List<String> children = names.toList();
-        store.read().problems().stream()
-                .filter(problem -> lasts(problem) && children.contains(RemedyTemplate.child(problem.subject())))
-                .forEach(problem -> store.resolve(problem.kind(), problem.subject()));
-    }
-
-    /** Skips the first reading, which precedes this worker's deliveries. */
-    private void storeLasting(Set<Problem> problems) {
-        problems.stream()
-                .filter(problem -> started && lasts(problem) && !reported.contains(problem))
-                .forEach(problem -> distances.report(problem, ProblemKind.UNTIL_RESOLVED));
     }
 
     private void report(Set<Problem> problems) {
@@ -152,12 +118,10 @@ public final class StoreProblemReporter extends ForwardingWorker {
             }
         }
         for (Problem problem : problems) {
-            if (!lasts(problem) && (renew || !reported.contains(problem))) {
+            if (renew || !reported.contains(problem)) {
                 distances.report(problem, StallReporter.VALIDITY);
             }
         }
-        storeLasting(problems);
-        started = true;
         reported = problems;
         if (!problems.isEmpty()) {
             standIn.start();
@@ -171,12 +135,5 @@ public final class StoreProblemReporter extends ForwardingWorker {
     public void finish() {
         standIn.stop();
         delivery.finish();
-        try {
-            Set<Problem> last = read();
-            storeLasting(last);
-            reported = last;
-        } catch (RuntimeException failure) {
-            LOG.warn("{} cannot store the last problems of its store", name(), failure);
-        }
     }
 }

@@ -379,11 +379,6 @@ public enum ProblemKind {
             Compaction can drop an entity's record, because entities share a key. It is only a warning if the sink
             cannot check the topic.
             Remedy: Give each entity its own key or turn compaction off, then rebuild."""),
-    KAFKA_POLICY_UNKNOWN(Rule.ADVICE, """
-            The sink may not read a topic's `cleanup.policy`, so no [null record](kafka.md#tombstones) has followed a
-            deletion. If the topic is compacted, it keeps the deleted keys.
-            Remedy: Allow the producer `DescribeConfigs` on the topic. If the topic is compacted, then rebuild.
-            Otherwise run `fanout resolve`."""),
     FILTER_ROLLOUT(Rule.ERROR, """
             A child has parked events that only [a rolled-back release accepts](changing-streams.md#roll-back-a-filter), or it
             has filtered those of a second service that used its name.

@@ -54,29 +54,6 @@ class StoreProblemReporterTest {
     }
 
     @Test
-    void a_past_deletion_is_stored_once_and_also_when_the_worker_stops() throws Exception {
-        Worker worker = StoreProblemReporter.wrap(delivery, "kafka", new Store(), distances, platform);
-        problems = () -> unknownPolicy("a deletion of an earlier worker");
-        worker.step();
-        stepAfter(worker, 60);
-        assertThat(calls).isEmpty();
-
-        problems = () -> unknownPolicy("a second deletion");
-        stepAfter(worker, 5);
-        stepAfter(worker, 60);
-        assertThat(calls).containsExactly("report");
-
-        problems = () -> unknownPolicy("a third deletion");
-        worker.finish();
-        worker.finish();
-        assertThat(calls).containsExactly("report", "report");
-    }
-
-    private static List<Problem> unknownPolicy(String cause) {
-        return List.of(new Problem("kafka_policy_unknown", "orders", Severity.WARNING, cause, "rebuild"));
-    }
-
-    @Test
     void a_projection_without_the_method_is_not_polled() {
         assertThat(StoreProblemReporter.wrap(delivery, "search", event -> Outcome.applied(), distances, platform))
                 .isSameAs(delivery);

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 class DesignLimitsTest {
 
     private static final int MAX_TABLES = 72;
-    private static final int MAX_PROBLEM_KINDS = 94;
+    private static final int MAX_PROBLEM_KINDS = 93;
     private static final int MAX_STORE_METHODS = 341;
 
     private static final Pattern TABLE_STATEMENT = Pattern.compile(

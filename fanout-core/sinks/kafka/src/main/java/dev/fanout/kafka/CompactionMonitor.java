@@ -8,7 +8,6 @@ import dev.fanout.internal.call.FanoutThread;
 import dev.fanout.kafka.CleanupPolicies.Policy;
 import java.nio.ByteBuffer;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -44,7 +43,7 @@ import org.slf4j.LoggerFactory;
  * custom partitioner, the monitor reports only an increase that this process has seen.
  *
  * <p>It also reports a compacted topic in which a custom key stands for several entities, or in which a sampled
- * record has another key than its entity has now, and a topic whose policy a deletion needed and could not read.
+ * record has another key than its entity has now.
  */
 final class CompactionMonitor {
 
@@ -61,9 +60,6 @@ final class CompactionMonitor {
     private final Map<String, Object> settings;
     private final RecordLayout layout;
     private final CleanupPolicies policies;
-
-    /** The time of each topic's last deletion that was sent without knowing the policy. */
-    private final Map<String, Instant> unreadable = new ConcurrentHashMap<>();
 
     private final Map<String, Set<String>> writtenTypes = new ConcurrentHashMap<>();
     private final Map<String, Problem> changedKeys = new ConcurrentHashMap<>();
@@ -87,20 +83,13 @@ final class CompactionMonitor {
         policies = new CleanupPolicies(producerSettings);
     }
 
-    /** Reads the policy for a deletion. If that is refused, returns false and reports the topic. */
+    /**
+     * Returns whether a deletion in a topic needs a null record. If the policy cannot be read, the topic counts as compacted,
+     * unless the layout has no null values, so that its consumers may expect none.
+     */
     boolean isCompacted(String topic, Duration timeout) throws ExecutionException, InterruptedException {
         Policy policy = policies.read(topic, timeout);
-        if (policy == Policy.UNREADABLE) {
-            unreadable.put(topic, Instant.now());
-        } else if (policy == Policy.NOT_COMPACTED) {
-            unreadable.remove(topic);
-        }
-        return policy == Policy.COMPACTED;
-    }
-
-    /** Ends the reports of unreadable policies, because a rebuild sends the deletions again. */
-    void reset() {
-        unreadable.clear();
+        return policy == Policy.COMPACTED || (policy == Policy.UNREADABLE && layout.nullValues());
     }
 
     /** Records the number of partitions that the producer uses, and checks the topic in the background if it is new. */
@@ -154,9 +143,8 @@ final class CompactionMonitor {
     }
 
     List<Problem> problems() {
-        return Stream.concat(
-                        Stream.of(problems, keyProblems, changedKeys).flatMap(byTopic -> byTopic.values().stream()),
-                        unreadable.entrySet().stream().map(last -> policyUnknown(last.getKey(), last.getValue())))
+        return Stream.of(problems, keyProblems, changedKeys)
+                .flatMap(byTopic -> byTopic.values().stream())
                 .toList();
     }
 
@@ -211,7 +199,6 @@ final class CompactionMonitor {
                 if (e.getCause() instanceof UnknownTopicOrPartitionException) {
                     // The next write to a topic of this name starts a new check.
                     partitionCounts.remove(topic);
-                    unreadable.remove(topic);
                     problems.remove(topic);
                     changedKeys.remove(topic);
                 } else {
@@ -238,7 +225,6 @@ final class CompactionMonitor {
             return grown.contains(topic) ? suspected(topic) : null;
         }
         if (policy == Policy.NOT_COMPACTED) {
-            unreadable.remove(topic);
             keyProblems.remove(topic);
             changedKeys.remove(topic);
             return null;
@@ -359,18 +345,6 @@ final class CompactionMonitor {
                         + " holds records under keys that the sink no longer uses. Updates,"
                         + " deletes and erasures do not replace them.",
                 "Publish to a new topic, rebuild the child, move the consumers, and delete this topic.");
-    }
-
-    /** The time changes the problem with each deletion, so that the engine stores it again after it was resolved. */
-    private static Problem policyUnknown(String topic, Instant lastDeletion) {
-        return new Problem(
-                "kafka_policy_unknown",
-                topic,
-                Severity.WARNING,
-                "The sink was not allowed to read the cleanup.policy of the Kafka topic " + topic
-                        + ", so no null record followed" + " a deletion, last at " + lastDeletion
-                        + ". If the topic is compacted, it keeps the deleted keys.",
-                "Allow the producer DescribeConfigs on the topic. If the topic is compacted, then rebuild the handler.");
     }
 
     private static Problem suspected(String topic) {

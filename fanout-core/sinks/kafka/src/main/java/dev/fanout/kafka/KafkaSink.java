@@ -48,8 +48,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Compaction removes a key only after a null value. If a {@linkplain Event#deleted() tombstone}'s record has a value and
  * its topic is compacted, a record with a null value therefore follows it. The sink reads the topic's {@code
- * cleanup.policy} first, which needs the permission {@code DescribeConfigs}. Without it, the sink sends one record and
- * {@linkplain #storeProblems() warns}.
+ * cleanup.policy} first, which needs the permission {@code DescribeConfigs}. Without it, the null record follows in
+ * every topic, unless {@link Builder#nullTombstones} is off.
  *
  * <p>A record that is too large parks its entity. An unreachable broker, a missing topic and refused credentials are
  * outages, which park nothing. With placeholders or {@link Builder#topics}, however, a topic that is missing or refused parks
@@ -148,9 +148,7 @@ public final class KafkaSink implements Projection, AutoCloseable {
      * history again.
      */
     @Override
-    public void reset() {
-        compaction.reset();
-    }
+    public void reset() {}
 
     /**
      * Returns a hash of the topics and of the key of the entity {@code sample/1}. If either changes, new records and
@@ -187,8 +185,7 @@ public final class KafkaSink implements Projection, AutoCloseable {
      * compacted topic whose keys have moved to other partitions. The sink checks a topic in the background, every
      * ten minutes and when the number of partitions changes. With placeholders, it starts at the topic's first write.
      * A compacted topic in which a {@linkplain Builder#key(Function) custom key} is shared has the problem {@code
-     * kafka_key_shared}, and one that holds records under an earlier key has {@code kafka_key_changed}. A topic whose policy
-     * the sink could not read for a tombstone has {@code kafka_policy_unknown}, which the engine keeps across restarts.
+     * kafka_key_shared}, and one that holds records under an earlier key has {@code kafka_key_changed}.
      *
      * @return the problems, with the topic as their subject
      */
@@ -404,7 +401,8 @@ public final class KafkaSink implements Projection, AutoCloseable {
          * <p>Passing false also omits the null record that follows a tombstone in a compacted topic, which then keeps the key.
          *
          * @param enabled by default true; in the Debezium layout, true only for {@link Encoding#PLAIN} values. Every
-         *     default has the null record in a compacted topic
+         *     default has the null record in a topic that is known to be compacted. Only true has it if the sink may not read
+         *     the topic's policy
          * @return this builder
          */
         public Builder nullTombstones(boolean enabled) {

@@ -9,7 +9,6 @@ import static org.awaitility.Awaitility.await;
 import dev.fanout.EntityRef;
 import dev.fanout.Event;
 import dev.fanout.Outcome;
-import dev.fanout.Status;
 import dev.fanout.kafka.KafkaSink.Encoding;
 import dev.fanout.testkit.Events;
 import java.time.Duration;
@@ -26,7 +25,6 @@ import org.apache.kafka.clients.producer.MockProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.clients.producer.RecordMetadata;
 import org.apache.kafka.common.KafkaException;
-import org.apache.kafka.common.acl.AclBinding;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
@@ -158,32 +156,27 @@ class CompactedTopicTest {
     }
 
     @Test
-    void without_the_permission_the_sink_sends_one_record_and_names_the_permission() throws Exception {
+    void without_the_permission_a_null_record_follows() throws Exception {
         String topic = topic("state", "compact");
-        AclBinding denial = broker.deny(topic, AclOperation.DESCRIBE_CONFIGS);
+        broker.deny(topic, AclOperation.DESCRIBE_CONFIGS);
         try (KafkaSink sink = builder(topic).build()) {
             apply(sink, Events.tombstone(ASSET, 1));
-            assertThat(sink.storeProblems()).isEmpty();
-
-            apply(sink, DELETION);
-            assertThat(sink.storeProblems()).singleElement().satisfies(problem -> {
-                assertThat(problem.kind()).isEqualTo("kafka_policy_unknown");
-                assertThat(problem.subject()).isEqualTo(topic);
-                assertThat(problem.severity()).isEqualTo(Status.Severity.WARNING);
-                assertThat(problem.remedy()).contains("DescribeConfigs");
-            });
-
-            broker.remove(denial);
-            apply(sink, DELETION);
-            assertThat(sink.storeProblems())
-                    .as("the topic still has the first key")
-                    .hasSize(1);
-
-            setPolicy(topic, "delete");
             apply(sink, DELETION);
             assertThat(sink.storeProblems()).isEmpty();
         }
-        assertThat(values(topic)).containsExactly(NO_VALUE, PAYLOAD, PAYLOAD, NO_VALUE, PAYLOAD);
+        assertThat(values(topic)).containsExactly(NO_VALUE, PAYLOAD, NO_VALUE);
+    }
+
+    @Test
+    void without_the_permission_a_layout_without_null_values_sends_one_record() throws Exception {
+        String topic = topic("log", "delete");
+        broker.deny(topic, AclOperation.DESCRIBE_CONFIGS);
+        publish(builder(topic).nullTombstones(false), DELETION);
+        publish(builder(topic).debezium(Encoding.PLAIN, Encoding.EXPANDED_JSON), DELETION);
+        assertThat(values(topic)).hasSize(2).doesNotContain(NO_VALUE);
+
+        publish(builder(topic).debezium(Encoding.PLAIN, Encoding.EXPANDED_JSON).nullTombstones(true), DELETION);
+        assertThat(values(topic)).hasSize(4).endsWith(NO_VALUE);
     }
 
     @Test

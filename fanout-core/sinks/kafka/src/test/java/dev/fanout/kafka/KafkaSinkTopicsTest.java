@@ -128,37 +128,6 @@ class KafkaSinkTopicsTest {
     }
 
     @Test
-    void an_unknown_policy_outlasts_a_restart_and_ends_with_a_rebuild(TestDatabase database) throws Exception {
-        String topic = broker.createTopic(prefix + "state", 1, Map.of("cleanup.policy", "compact"));
-        AclBinding denial = broker.deny(topic, AclOperation.DESCRIBE_CONFIGS);
-        database.reset();
-        try (var pool = database.pool(6)) {
-            try (KafkaSink sink = builder(topic).build();
-                    Fanout<Connection> fanout = start(pool, sink)) {
-                fanout.inTransaction(
-                        tx -> fanout.append(tx, Append.to("order", "1").deleted("order.deleted", "why")));
-                await().atMost(PATIENCE).until(() -> broker.read(topic).size() == 1);
-            }
-            database.execute("update fanout.problem set expires_at = expires_at - interval '1 day'");
-            broker.remove(denial);
-
-            try (KafkaSink sink = builder(topic).build();
-                    Fanout<Connection> fanout = start(pool, sink)) {
-                assertThat(fanout.status().problems()).singleElement().satisfies(problem -> {
-                    assertThat(problem.kind()).isEqualTo("kafka_policy_unknown");
-                    assertThat(problem.remedy()).contains("`fanout resolve kafka_policy_unknown kafka/" + topic + "`");
-                });
-
-                fanout.rebuilds().start("kafka");
-                await().atMost(PATIENCE)
-                        .until(() -> broker.read(topic).size() == 3
-                                && fanout.status().problems().isEmpty());
-            }
-        }
-        assertThat(broker.read(topic).get(2).value()).isNull();
-    }
-
-    @Test
     void only_topics_that_grew_and_may_be_compacted_are_reported() throws Exception {
         List<String> tenants = List.of("unchanged", "retained", "compacted", "unreadable", "unknown");
         for (String tenant : tenants) {

@@ -7,6 +7,8 @@ select p.kind, p.subject, p.severity, p.cause, p.remedy, p.child, p.details ->> 
        p.severity = 'WARNING' and p.details @> '{"advice": true}' as advice
   from ${schema}.problem p
  where p.expires_at > pg_catalog.clock_timestamp()
+   -- A node of release 0.13 stores this kind without an expiry, and no later one resolves it.
+   and p.kind <> 'kafka_policy_unknown'
    and not (p.kind = 'late_start'
             and exists (select from ${schema}.attachment a where a.child = p.subject and a.start_accepted_at > a.attached_at))
 union all
