@@ -126,7 +126,7 @@ final class AuditedIndex implements AuditedStore {
         if (SourceChanges.of(describe()).any()) {
             limitations.add(
                     "it does not see an edit that keeps a document's _version and stamp, because " + index
-                            + " has an ingest pipeline or a filtered or synthetic _source (build the whole document in the mapper instead)");
+                            + " has an ingest pipeline or a filtered, synthetic or derived _source (build the whole document in the mapper instead)");
         }
         long unowned = keys.sink() == null ? 0 : countUnowned();
         if (unowned > 0) {

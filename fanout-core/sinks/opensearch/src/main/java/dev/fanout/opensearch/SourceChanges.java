@@ -7,7 +7,7 @@ import jakarta.json.JsonArray;
 import jakarta.json.JsonNumber;
 import jakarta.json.JsonObject;
 import jakarta.json.JsonValue;
-import java.util.Set;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,11 +18,11 @@ import org.jspecify.annotations.Nullable;
  * the fields that {@code _source} keeps must also be the expected ones. The entry's revision carries this evidence.
  *
  * @param isFiltered whether the mapping filters or disables {@code _source}
- * @param isRewritten whether the index has an ingest pipeline or a synthetic {@code _source}
+ * @param isRewritten whether the index has an ingest pipeline, or a synthetic, columnar or derived {@code _source}
  */
 record SourceChanges(boolean isFiltered, boolean isRewritten) {
 
-    private static final Set<String> SYNTHETIC_MODES = Set.of("logsdb", "time_series");
+    private static final Pattern SYNTHETIC_MODES = Pattern.compile("(?i)logsdb|time_series|\\w*columnar");
     private static final String SENT = " sent=";
     private static final String UNKNOWN = "unknown";
     private static final String PIPELINE = " pipeline";
@@ -31,7 +31,10 @@ record SourceChanges(boolean isFiltered, boolean isRewritten) {
         JsonObject settings = object(description, "settings", "index");
         return new SourceChanges(
                 !object(description, "mappings", "_source").isEmpty() || isDisabled(description),
-                mode(description).equalsIgnoreCase("synthetic")
+                mode(description).matches("(?i)synthetic|columnar_stored")
+                        || object(settings, "derived_source")
+                                .getString("enabled", "")
+                                .equals("true")
                         || !settings.getString("default_pipeline", "_none").equals("_none")
                         || !settings.getString("final_pipeline", "_none").equals("_none"));
     }
@@ -44,7 +47,7 @@ record SourceChanges(boolean isFiltered, boolean isRewritten) {
     /** Elasticsearch takes the source mode from a setting, from an older index's mapping or from the index mode. */
     private static String mode(JsonObject description) {
         JsonObject settings = object(description, "settings", "index");
-        String implied = SYNTHETIC_MODES.contains(settings.getString("mode", "")) ? "synthetic" : "stored";
+        String implied = SYNTHETIC_MODES.matcher(settings.getString("mode", "")).matches() ? "synthetic" : "stored";
         String mapped = object(description, "mappings", "_source").getString("mode", implied);
         return object(settings, "mapping", "source").getString("mode", mapped);
     }
