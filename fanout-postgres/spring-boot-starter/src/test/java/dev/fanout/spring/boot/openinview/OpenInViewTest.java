@@ -46,6 +46,8 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
+import org.hibernate.SessionFactory;
+import org.hibernate.StatelessSession;
 import org.hibernate.engine.spi.SessionImplementor;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -57,9 +59,11 @@ import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.mock.web.MockHttpServletRequest;
+import org.springframework.orm.jpa.EntityManagerHolder;
 import org.springframework.orm.jpa.JpaTransactionManager;
 import org.springframework.orm.jpa.LocalContainerEntityManagerFactoryBean;
 import org.springframework.orm.jpa.SharedEntityManagerCreator;
+import org.springframework.orm.jpa.hibernate.SharedSessionCreator;
 import org.springframework.orm.jpa.support.OpenEntityManagerInViewInterceptor;
 import org.springframework.orm.jpa.vendor.HibernateJpaVendorAdapter;
 import org.springframework.transaction.TransactionDefinition;
@@ -190,6 +194,23 @@ class OpenInViewTest {
         } finally {
             threads.shutdownNow();
         }
+    }
+
+    @Test
+    void a_thread_with_only_a_stateless_session_waits() {
+        Appended placed = place("stateless");
+        StatelessSession session =
+                SharedSessionCreator.createSharedStatelessSession(factory.unwrap(SessionFactory.class));
+        TransactionTemplate scope = new TransactionTemplate(context.getBean(JpaTransactionManager.class));
+        scope.setPropagationBehavior(TransactionDefinition.PROPAGATION_SUPPORTS);
+
+        scope.executeWithoutResult(_ -> {
+            assertThat(session.get(Receipt.class, "none")).isNull();
+            assertThat(TransactionSynchronizationManager.getResourceMap().values())
+                    .hasAtLeastOneElementOfType(EntityManagerHolder.class);
+            assertThat(fanout.awaitApplied("receipts", placed, TIMEOUT)).isEqualTo(Applied.APPLIED);
+            assertThat(session.get(Receipt.class, "stateless")).isNotNull();
+        });
     }
 
     @Test

@@ -103,13 +103,20 @@ public final class IdleSessions implements WaitHook {
         for (Object resource :
                 TransactionSynchronizationManager.getResourceMap().values()) {
             if (resource instanceof EntityManagerHolder holder) {
-                released &= release(holder.getEntityManager());
+                released &= release(holder);
             }
         }
         return released;
     }
 
-    private static boolean release(EntityManager manager) {
+    private static boolean release(EntityManagerHolder holder) {
+        EntityManager manager;
+        try {
+            manager = holder.getEntityManager();
+        } catch (IllegalStateException onlyStateless) {
+            // Spring does not reveal the stateless session, which may hold a connection.
+            return false;
+        }
         if (manager.isOpen() && manager.getDelegate() instanceof SessionImplementor session) {
             LogicalConnectionImplementor connection =
                     session.getJdbcCoordinator().getLogicalConnection();
