@@ -113,9 +113,14 @@ public abstract class ManagedStore {
     public static Optional<String> refusal(@Nullable Object sink, Storage<?> storage, String child)
             throws InterruptedException {
         Optional<ManagedStore> store = of(sink);
-        return store.isEmpty()
-                ? Optional.empty()
-                : store.get().ownership.check(storage, child, Duration.ZERO).refusal();
+        if (store.isEmpty()) {
+            return Optional.empty();
+        }
+        StoreOwnership.Verdict verdict = store.get().ownership.check(storage, child, Duration.ZERO);
+        return verdict.isWaiting()
+                ? Optional.of(
+                        "this database has taken the store over, and waits a few seconds for the former owner to stop writing")
+                : verdict.refusal();
     }
 
     public final StoreOwnership ownership() {

@@ -29,8 +29,17 @@ import org.jspecify.annotations.Nullable;
  * <p>The first database that finds the store unused owns it. {@link #admit} lists the other ways to become a writer. The engine
  * asks before a child's first write and then periodically, so a write needs no request of its own. A sink that no engine runs, as
  * in a Kafka consumer, is not restricted.
+ *
+ * <p>After a takeover, the new owner waits until the former one has checked again. Its permission to take over ends only after that
+ * wait, so its other nodes, and one that restarts, wait too.
  */
 public final class StoreOwnership {
+
+    /** How often a writer checks that it still owns the store. */
+    public static final Duration INTERVAL = Duration.ofSeconds(5);
+
+    /** Adds a second, because a partition may start its interval from another partition's check. */
+    private static final Duration TAKEOVER_WAIT = INTERVAL.plusSeconds(1);
 
     private static final int ATTEMPTS = 5;
     private static final String REFUSED = "the child writes nothing, because ";
@@ -49,11 +58,16 @@ public final class StoreOwnership {
      * The result of a check.
      *
      * @param others the other databases that the store records as its writers
-     * @param problem present if the database may not write, or shares the store without declaring it
+     * @param problem present if the database is refused, or shares the store without declaring it
      */
     public record Verdict(boolean mayWrite, List<String> others, Optional<Problem> problem) {
 
-        /** Returns the cause and the remedies if the database may not write. */
+        /** Returns whether the database has taken the store over, and waits for the former owner to notice. */
+        public boolean isWaiting() {
+            return !mayWrite && problem.isEmpty();
+        }
+
+        /** Returns the cause and the remedies if the database is refused. */
         public Optional<String> refusal() {
             return problem.filter(any -> !mayWrite).map(found -> found.cause() + ". " + found.remedy());
         }
@@ -91,7 +105,10 @@ public final class StoreOwnership {
             if (last.endedAt - oldest > 0 && last.failure != null) {
                 throw last.failure;
             }
-            if (last.endedAt - oldest > 0 && verdict != null) {
+            boolean waits = verdict != null
+                    && verdict.isWaiting()
+                    && storage.platform().nanoTime() - last.endedAt < TAKEOVER_WAIT.toNanos();
+            if (verdict != null && (waits || last.endedAt - oldest > 0)) {
                 return verdict;
             }
             try {
@@ -131,10 +148,17 @@ public final class StoreOwnership {
             }
             boolean replacesAll = claim.mayTakeOver() && declared == Role.SOLE;
             if ((next.equals(found) && !replacesAll) || store.writeMarker(marker, next.text(), replacesAll)) {
-                if (claim.mayTakeOver() || !claim.writer().equals(claim.database())) {
+                boolean hasWaited = last != null && last.isWaiting();
+                boolean waits =
+                        claim.mayTakeOver() && !next.named(Role.FORMER).isEmpty() && !(hasWaited && next.equals(found));
+                // A second wait ends the permission too, or two databases could take the store from each other for
+                // ever.
+                if ((!waits || hasWaited)
+                        && (claim.mayTakeOver() || !claim.writer().equals(claim.database()))) {
                     database.recordWriter(child, claim);
                 }
-                return admitted(child, next, claim.database());
+                Verdict admitted = admitted(child, next, claim.database());
+                return waits ? new Verdict(false, admitted.others(), Optional.empty()) : admitted;
             }
         }
         throw new OutageException("cannot record the owner of " + description + ", because it keeps changing", null);

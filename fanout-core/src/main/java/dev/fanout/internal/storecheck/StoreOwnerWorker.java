@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class StoreOwnerWorker extends ForwardingWorker {
 
-    private static final Duration INTERVAL = Duration.ofSeconds(5);
+    private static final Duration INTERVAL = StoreOwnership.INTERVAL;
     private static final Duration WITHOUT_VERDICT = Duration.ofSeconds(1);
     private static final Duration SHARED_FOR = Duration.ofMillis(500);
     private static final Duration WHILE_EMPTYING = Duration.ofMillis(50);
@@ -79,7 +79,8 @@ public final class StoreOwnerWorker extends ForwardingWorker {
                 return delivery.step(); // reports a bean that cannot be created
             }
             report(before);
-            dueAt = store.platform().nanoTime() + (verdict == null ? WITHOUT_VERDICT : INTERVAL).toNanos();
+            Duration pause = verdict == null || verdict.isWaiting() ? WITHOUT_VERDICT : INTERVAL;
+            dueAt = store.platform().nanoTime() + pause.toNanos();
         }
         NextStep next = verdict == null || verdict.mayWrite() ? delivery.step() : NextStep.idleFor(INTERVAL);
         return next.orSooner(new NextStep(Math.max(0, dueAt - store.platform().nanoTime()), true));
