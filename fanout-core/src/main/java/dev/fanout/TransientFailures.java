@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout;
 
-import dev.fanout.internal.error.SqlState;
+import dev.fanout.internal.error.SqlErrors;
 import java.io.IOException;
 import java.lang.reflect.Method;
 import java.util.Comparator;
@@ -61,7 +61,7 @@ final class TransientFailures {
                     "^SQLException$",
                     e -> getter("getSQLState")
                             .apply(e)
-                            .filter(code -> SqlState.of(code.toString()).isTransient()),
+                            .filter(_ -> SqlErrors.stateOf(e).isTransient()),
                     ".+"),
             new Rule(
                     "database error",

@@ -7,6 +7,8 @@ import dev.fanout.Audit;
 import dev.fanout.EntityRef;
 import dev.fanout.FanoutException;
 import dev.fanout.internal.error.SqlErrorRedactor;
+import dev.fanout.internal.error.SqlErrors;
+import dev.fanout.internal.error.SqlState;
 import dev.fanout.jdbc.internal.OutsideTransactionConnectionSource;
 import dev.fanout.jdbc.internal.Quoting;
 import dev.fanout.postgres.QueryShape.Column;
@@ -380,6 +382,6 @@ final class QueryReader {
     }
 
     private static boolean isAboutData(SQLException e) {
-        return Objects.toString(e.getSQLState(), "").matches("2[23]...");
+        return SqlErrors.stateOf(e) == SqlState.DATA;
     }
 }

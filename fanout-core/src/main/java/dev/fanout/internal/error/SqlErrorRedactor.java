@@ -88,6 +88,10 @@ public final class SqlErrorRedactor {
     private static final Pattern FROM_FIRST_LITERAL = Pattern.compile("(?s)(?:'|\\$\\$|(?<![\\w$?])\\d).*");
     private static final Pattern JDBI_ARGUMENTS = Pattern.compile("(?s) \\[statement:\".*");
 
+    /** The driver's words before a value that it cannot convert, unless this class has removed the value. */
+    private static final Pattern CONVERSION = Pattern.compile("(?s)(Cannot cast to boolean:|Trailing junk on timestamp:"
+            + "|Bad value for type [\\w/. ]+:|Conversion to type \\w+ failed:|is open or closed:) (?!\"?\\.{3}).+");
+
     private SqlErrorRedactor() {}
 
     /** Removes values from a text that may repeat the SQL errors to which an exception refers. */
@@ -102,6 +106,10 @@ public final class SqlErrorRedactor {
             }
             String safe = describe(error);
             copies.put(Objects.toString(error.getMessage(), ""), safe);
+            CauseChain.of(isOtherDataError(error) ? error.getCause() : null).stream()
+                    .map(cause -> Objects.toString(cause.getMessage(), ""))
+                    .filter(value -> value.length() >= MIN_FIELD && !safe.contains(value))
+                    .forEach(value -> copies.putIfAbsent(value, "..."));
             for (String field : List.of("getMessage", "getDetail", "getHint", "getWhere")) {
                 String value = text(fields, field);
                 if (value.length() >= MIN_FIELD && !safe.contains(value)) {
@@ -136,8 +144,9 @@ public final class SqlErrorRedactor {
     }
 
     private static String withoutLiterals(String text) {
+        String rest = CONVERSION.matcher(text).replaceFirst("$1 ...");
         return STATEMENT
-                .matcher(JDBI_ARGUMENTS.matcher(text).replaceFirst(""))
+                .matcher(JDBI_ARGUMENTS.matcher(rest).replaceFirst(""))
                 .replaceAll(statement -> Matcher.quoteReplacement(
                         FROM_FIRST_LITERAL.matcher(statement.group()).replaceFirst("...")));
     }
@@ -248,9 +257,15 @@ public final class SqlErrorRedactor {
                 : Objects.requireNonNull(batch.getCause());
     }
 
-    /** Returns whether an error without the server's fields is about data, and is not just a wrapper of another SQL error. */
-    private static boolean isOtherDataError(Throwable error) {
-        return state(error).matches("2[23]...|P0001") && state(error.getCause()).isEmpty();
+    /**
+     * Returns whether an error without the server's fields is about data, and is not just a wrapper of another SQL error. Its
+     * causes are then those of a conversion, and may quote the value in any form.
+     */
+    public static boolean isOtherDataError(Throwable error) {
+        return (state(error).matches("2[23]...|P0001") || SqlErrors.stateOf(error) == SqlState.DATA)
+                && CauseChain.of(error).stream()
+                        .skip(1)
+                        .allMatch(cause -> state(cause).isEmpty());
     }
 
     /** JDBC and R2DBC spell the getter differently. */
@@ -272,11 +287,11 @@ public final class SqlErrorRedactor {
         return found.subList(0, Math.min(found.size(), MAX_EXCEPTIONS));
     }
 
-    private static String text(@Nullable Object owner, String getter) {
+    static String text(@Nullable Object owner, String getter) {
         return Objects.toString(call(owner, getter), "");
     }
 
-    private static @Nullable Object call(@Nullable Object owner, String getter) {
+    static @Nullable Object call(@Nullable Object owner, String getter) {
         try {
             return owner == null ? null : owner.getClass().getMethod(getter).invoke(owner);
         } catch (ReflectiveOperationException | LinkageError absent) {

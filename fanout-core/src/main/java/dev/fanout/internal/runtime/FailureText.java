@@ -5,7 +5,6 @@ import dev.fanout.CodecException;
 import dev.fanout.FanoutException;
 import dev.fanout.OutageException;
 import dev.fanout.internal.error.CauseChain;
-import dev.fanout.internal.json.JacksonExceptionRedactor;
 import dev.fanout.internal.store.StoredCauses;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -150,7 +149,7 @@ public final class FailureText {
         boolean classOnly = false;
         for (Throwable link : CauseChain.of(failure)) {
             links.add(new Link(link, classOnly ? link.getClass().getName() : Throwables.text(link), classOnly));
-            classOnly |= link instanceof CodecException || JacksonExceptionRedactor.isJackson(link);
+            classOnly |= link instanceof CodecException || Throwables.hasQuotingCauses(link);
         }
         return links;
     }

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.runtime;
 
-import dev.fanout.internal.json.JacksonExceptionRedactor;
 import java.util.function.UnaryOperator;
 
 /** Stands for another exception in a log or a span. Its message begins with the class of that exception. */
@@ -30,7 +29,7 @@ public final class RedactedException extends Exception {
             this.escape = escape;
         }
 
-        /** Causes of a Jackson exception show only their class: they quote the value that failed to convert. */
+        /** Causes of a failed conversion show only their class: they quote the value that failed to convert. */
         @SuppressWarnings("ReferenceEquality") // the same instance means that nothing had to change
         Throwable safe(Throwable original, boolean classOnly) {
             String text = classOnly ? original.getClass().getName() : escape.apply(Throwables.text(original));
@@ -43,7 +42,7 @@ public final class RedactedException extends Exception {
                 boolean unchanged = text.equals(original.toString());
                 Throwable cause = original.getCause();
                 if (cause != null) {
-                    copy.initCause(safe(cause, classOnly || JacksonExceptionRedactor.isJackson(original)));
+                    copy.initCause(safe(cause, classOnly || Throwables.hasQuotingCauses(original)));
                     unchanged &= copy.getCause() == cause;
                 }
                 for (Throwable suppressed : original.getSuppressed()) {

@@ -28,6 +28,11 @@ public final class Throwables {
         }
     }
 
+    /** Returns whether an exception is a failed conversion of Jackson or a driver, whose causes may quote the value. */
+    static boolean hasQuotingCauses(Throwable failure) {
+        return JacksonExceptionRedactor.isJackson(failure) || SqlErrorRedactor.isOtherDataError(failure);
+    }
+
     /** Replaces the messages of a Jackson exception in the chain, and of its causes, wherever the text repeats them. */
     private static String redacted(String text, Throwable wrapper) {
         List<Throwable> fromJackson = CauseChain.of(wrapper).stream()

@@ -4,6 +4,7 @@ package dev.fanout.postgres.internal.jdbc;
 import dev.fanout.FanoutException;
 import dev.fanout.StoreUnavailableException;
 import dev.fanout.internal.error.CauseChain;
+import dev.fanout.internal.error.SqlErrors;
 import dev.fanout.internal.error.SqlState;
 import dev.fanout.internal.store.FencedException;
 import dev.fanout.internal.store.Lease;
@@ -82,7 +83,7 @@ public final class SqlFailures {
      */
     public static boolean unavailable(SQLException failure) {
         return failure instanceof SQLTransientConnectionException
-                || (SqlState.of(state(failure)) == SqlState.UNAVAILABLE && !unreadable(failure));
+                || (SqlErrors.stateOf(failure) == SqlState.UNAVAILABLE && !unreadable(failure));
     }
 
     /**

@@ -7,6 +7,7 @@ import dev.fanout.OutageException;
 import dev.fanout.StoreUnavailableException;
 import dev.fanout.internal.error.CauseChain;
 import dev.fanout.internal.error.SqlErrorRedactor;
+import dev.fanout.internal.error.SqlErrors;
 import dev.fanout.internal.error.SqlState;
 import dev.fanout.internal.store.StoredCauses;
 import java.sql.SQLException;
@@ -46,8 +47,7 @@ public final class Failures {
     }
 
     private static SqlState state(Throwable failure) {
-        SQLException sql = find(failure, SQLException.class);
-        return SqlState.of(sql == null ? null : sql.getSQLState());
+        return SqlErrors.stateOf(find(failure, SQLException.class));
     }
 
     /** Returns whether a statement was cancelled, as by {@code statement_timeout}. */
