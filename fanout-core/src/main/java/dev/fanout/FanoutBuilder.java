@@ -42,6 +42,11 @@ public final class FanoutBuilder<T> {
             }
 
             @Override
+            public <H> ChildSpec<H> moved(ChildSpec<H> child, String stream) {
+                return child.movedTo(stream);
+            }
+
+            @Override
             public Payload nullPayload(Payload other) {
                 return other.asNull();
             }

@@ -52,6 +52,9 @@ public final class EngineAccess {
         /** Returns whether a child has the handlers of {@link ChildSpec#on}. */
         boolean isTyped(ChildSpec<?> child);
 
+        /** Implements {@link EngineAccess#moved}. */
+        <T> ChildSpec<T> moved(ChildSpec<T> child, String stream);
+
         /** Returns the payload {@code null} with the codec of another. */
         Payload nullPayload(Payload other);
     }
@@ -203,6 +206,11 @@ public final class EngineAccess {
                 kept.incarnation(),
                 kept.tenantSequence(),
                 kept.replayed());
+    }
+
+    /** Returns a child's declaration with another stream, which {@link ChildSpec#of} refuses. */
+    public static <T> ChildSpec<T> moved(ChildSpec<T> child, String stream) {
+        return Objects.requireNonNull(bridge).moved(child, stream);
     }
 
     /** Returns whether a child has typed handlers, or a projection that is a {@link TypeRouting}. */

@@ -239,6 +239,11 @@ public final class Jackson2Codec implements Codec, BoundedEncoder, MemberEncoder
     }
 
     @Override
+    public boolean losesProperties(Class<?> subclass, Class<?> base) {
+        return new Jackson2DecodeCheck(mapper).losesProperties(subclass, base);
+    }
+
+    @Override
     public void checkDecodable(Type type) {
         Optional<String> problem = new Jackson2DecodeCheck(mapper).problem(type);
         if (problem.isPresent()) {

@@ -23,6 +23,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /** Inspects the deserializers of Jackson 2 for a type and its properties. Creates no instance of the type. */
@@ -73,6 +74,22 @@ final class Jackson2DecodeCheck {
             // decoding reports it
         }
         return names;
+    }
+
+    boolean losesProperties(Class<?> subclass, Class<?> base) {
+        try {
+            Set<String> lost = new TreeSet<>();
+            var writers = mapper.getSerializerProviderInstance();
+            writers.findValueSerializer(subclass).properties().forEachRemaining(one -> lost.add(one.getName()));
+            writers.findValueSerializer(base).properties().forEachRemaining(one -> lost.remove(one.getName()));
+            var root = root(base);
+            var reader = root instanceof Jackson2Restorer.Restoring ? root.getDelegatee() : root;
+            return !lost.isEmpty()
+                    && reader instanceof BeanDeserializerBase bean
+                    && !bean.getValueInstantiator().canCreateUsingDelegate();
+        } catch (JsonMappingException _) {
+            return false; // encoding or decoding reports it
+        }
     }
 
     private static @Nullable String lostFields(BeanDeserializerBase bean) {

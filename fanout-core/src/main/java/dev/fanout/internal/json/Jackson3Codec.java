@@ -198,6 +198,11 @@ public final class Jackson3Codec implements Codec, BoundedEncoder, MemberEncoder
     }
 
     @Override
+    public boolean losesProperties(Class<?> subclass, Class<?> base) {
+        return new Jackson3DecodeCheck(mapper).losesProperties(subclass, base);
+    }
+
+    @Override
     public void checkDecodable(Type type) {
         Jackson3DecodeCheck check = new Jackson3DecodeCheck(mapper);
         Optional<String> problem = check.problem(type);

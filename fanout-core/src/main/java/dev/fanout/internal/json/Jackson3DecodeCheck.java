@@ -84,6 +84,22 @@ final class Jackson3DecodeCheck {
         return names;
     }
 
+    boolean losesProperties(Class<?> subclass, Class<?> base) {
+        try {
+            Set<String> lost = new TreeSet<>();
+            var writers = mapper._serializationContext();
+            writers.findValueSerializer(subclass).properties().forEachRemaining(one -> lost.add(one.getName()));
+            writers.findValueSerializer(base).properties().forEachRemaining(one -> lost.remove(one.getName()));
+            var root = root(base);
+            var reader = root instanceof Jackson3Restorer.Restoring ? root.getDelegatee() : root;
+            return !lost.isEmpty()
+                    && reader instanceof BeanDeserializerBase bean
+                    && !bean.getValueInstantiator().canCreateUsingDelegate();
+        } catch (DatabindException _) {
+            return false; // encoding or decoding reports it
+        }
+    }
+
     private static @Nullable String lostFields(BeanDeserializerBase bean) {
         ValueInstantiator creators = bean.getValueInstantiator();
         return bean.properties().hasNext()

@@ -11,6 +11,7 @@ import dev.fanout.FanoutBuilder;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.spring.boot.EventAppender;
 import dev.fanout.spring.boot.FanoutCustomizer;
+import dev.fanout.spring.boot.internal.append.EventTenants;
 import dev.fanout.spring.boot.internal.append.TransactionTracker;
 import dev.fanout.spring.boot.internal.append.TransactionalEventAppender;
 import dev.fanout.testkit.Drained;
@@ -67,7 +68,10 @@ class ExternalizedEventsTest {
                     .getPropertySources()
                     .addFirst(new MapPropertySource(
                             "test", Map.of("spring.kafka.bootstrap-servers", broker.bootstrapServers())));
-            context.registerBean(EventAppender.class, () -> new TransactionalEventAppender(engine::get, pool));
+            context.registerBean(
+                    EventAppender.class,
+                    () -> new TransactionalEventAppender(
+                            engine::get, pool, () -> false, () -> false, _ -> {}, new EventTenants()));
             context.registerBean(
                     EventExternalizationConfiguration.class,
                     () -> EventExternalizationConfiguration.defaults("dev.fanout.kafka")

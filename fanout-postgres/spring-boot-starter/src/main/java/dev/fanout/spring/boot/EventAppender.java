@@ -112,7 +112,8 @@ public interface EventAppender {
      */
     default void schedule(String key, Instant dueAt, Object event) {
         Append append = EventMapping.appendOf(event, new EventTenants());
-        if (!EventMapping.lacksTenant(event)) {
+        FanoutEvent declared = EventMapping.annotationOf(event.getClass());
+        if (declared != null && !declared.tenant().isEmpty()) {
             schedule(key, dueAt, append);
             return;
         }

@@ -23,8 +23,8 @@ import java.lang.annotation.Target;
  *
  * <p>A method that takes this class also receives each subclass that has an annotation of its own, unless another method of the
  * same handler takes that subclass. fanout finds the subclasses in the application's packages and in the package of the base
- * class. A subclass that only inherits the annotation shares the event type, and so arrives as the base class, unless the codec
- * stores the class, as with {@code @JsonTypeInfo}.
+ * class, and refuses the publication of any other. A subclass that only inherits the annotation arrives as the base class,
+ * unless the codec stores the class, as with {@code @JsonTypeInfo}. The start is refused if a handler would so lose a property.
  *
  * <p>With {@code at-commit}, a rollback to a savepoint of {@code TransactionStatus} discards the events since that
  * savepoint, and an interceptor reads the version 0. The waiting events are appended early if they reach {@code
@@ -54,8 +54,8 @@ public @interface FanoutEvent {
     String entity() default "";
 
     /**
-     * A SpEL expression on the event that yields the entity's id, such as {@code orderId} or {@code order.id}. The result
-     * must be a string, number, UUID or enum, or a value object whose only field is one, such as {@code OrderId(UUID)}.
+     * A SpEL expression on the event that yields the entity's id, such as {@code orderId} or {@code @ids.of(order)}. The result
+     * must be a string, number, UUID, enum, date or time, or a value object whose only field is one, such as {@code OrderId(UUID)}.
      * If empty, each event is an entity of its own, so the events have no order and never wait for each other.
      *
      * @return the expression

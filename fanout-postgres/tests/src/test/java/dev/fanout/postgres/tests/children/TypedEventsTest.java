@@ -235,26 +235,6 @@ class TypedEventsTest {
     }
 
     @Test
-    void a_second_stream_is_warned_of_with_the_entity_types_of_both() {
-        try (Warnings warnings = new Warnings()) {
-            var fanout =
-                    build(mail(c -> onPlaced(c).of("orders")).stream("customers", s -> s.entities("customer")).stream(
-                                    "invoices", s -> s.entities("invoice"))
-                            .child("joined", c -> onPlaced(c.of("customers").of("invoices"))));
-            fanout.children()
-                    .attach(ChildSpec.<Connection>named("late")
-                            .of("customers")
-                            .queue()
-                            .of("invoices"));
-
-            assertThat(warnings.lines())
-                    .filteredOn(line -> line.contains("of(..)"))
-                    .hasSize(2)
-                    .allMatch(line -> line.contains("entities(\"customer\", \"invoice\")"));
-        }
-    }
-
-    @Test
     void an_event_type_in_place_of_a_filter_function_names_the_remedy() {
         var fanout = build(mail(ChildSpec::queue));
 

@@ -8,18 +8,22 @@ import dev.fanout.internal.store.History;
 import dev.fanout.spring.boot.FanoutEvent;
 import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;
+import java.time.temporal.TemporalAccessor;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 import org.springframework.context.ApplicationEvent;
+import org.springframework.context.expression.BeanFactoryResolver;
 import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.dao.InvalidDataAccessApiUsageException;
 import org.springframework.expression.EvaluationException;
 import org.springframework.expression.Expression;
 import org.springframework.expression.ParseException;
 import org.springframework.expression.spel.standard.SpelExpressionParser;
+import org.springframework.expression.spel.support.ReflectivePropertyAccessor;
+import org.springframework.expression.spel.support.StandardEvaluationContext;
 import org.springframework.util.ReflectionUtils;
 
 /** The parsed {@link FanoutEvent} annotation of one class. */
@@ -32,29 +36,24 @@ public final class EventMapping {
             "Move @FanoutEvent to a record of plain values, and return that record from an @EventListener"
                     + " for this class. See \"Events that cannot be stored as they are\" in docs/reference/publishing.md";
 
+    private static final String PROPERTIES = ". Name a record component, or a property with a public getter";
     private static final SpelExpressionParser PARSER = new SpelExpressionParser();
 
     private final Class<?> eventClass;
     private final EventTenants tenants;
     private final FanoutEvent annotation;
+    private final StandardEvaluationContext scope = new StandardEvaluationContext();
     private final @Nullable Expression id;
     private final @Nullable Expression tenant;
 
-    EventMapping(Class<?> eventClass, EventTenants tenants) {
+    /** Parses the annotation of a concrete class, and throws if one of its expressions is invalid. */
+    public EventMapping(Class<?> eventClass, EventTenants tenants) {
         this.eventClass = eventClass;
         this.tenants = tenants;
-        this.annotation =
-                Objects.requireNonNull(AnnotatedElementUtils.findMergedAnnotation(eventClass, FanoutEvent.class));
-        if (ApplicationEvent.class.isAssignableFrom(eventClass)) {
-            throw invalid(
-                    "the class extends ApplicationEvent, whose source would be stored in the payload. " + RECIPE, null);
-        }
-        if (annotation.deleted() && annotation.id().isEmpty()) {
-            throw invalid(
-                    "deleted = true does not say which entity is deleted. Set entity and id, or remove deleted", null);
-        }
+        this.annotation = Objects.requireNonNull(annotationOf(eventClass));
         this.id = annotation.id().isEmpty() ? null : parse("id", annotation.id());
         this.tenant = annotation.tenant().isEmpty() ? null : parse("tenant", annotation.tenant());
+        scope.setBeanResolver((on, name) -> new BeanFactoryResolver(tenants.beans.obtain()).resolve(on, name));
         tenants.register(eventClass.getName(), annotation);
     }
 
@@ -71,10 +70,9 @@ public final class EventMapping {
         return new EventMapping(type, tenants).toAppend(event);
     }
 
-    /** Returns whether an object's class has the annotation without a {@code tenant}. */
-    public static boolean lacksTenant(Object event) {
-        FanoutEvent declared = AnnotatedElementUtils.findMergedAnnotation(event.getClass(), FanoutEvent.class);
-        return declared != null && declared.tenant().isEmpty();
+    /** Returns the annotation that a class declares or inherits, or null. */
+    public static @Nullable FanoutEvent annotationOf(Class<?> type) {
+        return AnnotatedElementUtils.findMergedAnnotation(type, FanoutEvent.class);
     }
 
     /** Returns the annotation's entity type, or its default. */
@@ -90,6 +88,14 @@ public final class EventMapping {
     }
 
     Append toAppend(Object event) {
+        if (ApplicationEvent.class.isAssignableFrom(eventClass)) {
+            throw invalid(
+                    "the class extends ApplicationEvent, whose source would be stored in the payload. " + RECIPE, null);
+        }
+        if (annotation.deleted() && annotation.id().isEmpty()) {
+            throw invalid(
+                    "deleted = true does not say which entity is deleted. Set entity and id, or remove deleted", null);
+        }
         String entityId = id == null ? History.GENERATED_ID_PREFIX + UUID.randomUUID() : evaluate("id", id, event);
         String tenantName = tenant == null ? impliedTenant() : evaluate("tenant", tenant, event);
         try {
@@ -119,6 +125,11 @@ public final class EventMapping {
     }
 
     private Expression parse(String attribute, String source) {
+        String name = source.split("[.?]", 2)[0].strip(); // also the start of order.id, or of shop ?: 'default'
+        if (name.matches("(?U)\\p{L}\\w*") && !new Accessor().has(eventClass, name)) {
+            String what = attribute + " = \"" + source + "\" cannot be evaluated, because the class has no property ";
+            throw invalid(what + name + PROPERTIES, null);
+        }
         try {
             return PARSER.parseExpression(source);
         } catch (ParseException | IllegalArgumentException | IllegalStateException e) {
@@ -129,16 +140,20 @@ public final class EventMapping {
         }
     }
 
+    /** Looks up a property as SpEL does, but without an instance. */
+    private static final class Accessor extends ReflectivePropertyAccessor {
+        boolean has(Class<?> type, String name) {
+            return findGetterForProperty(name, type, false) != null || findField(name, type, false) != null;
+        }
+    }
+
     private String evaluate(String attribute, Expression expression, Object event) {
         String what = attribute + " = \"" + expression.getExpressionString() + "\"";
         Object value;
         try {
-            value = unwrap(expression.getValue(event));
+            value = unwrap(expression.getValue(scope, event));
         } catch (EvaluationException e) {
-            throw invalid(
-                    what + " cannot be evaluated on the event: " + e.getMessage()
-                            + ". Name a record component, or a property with a public getter",
-                    e);
+            throw invalid(what + " cannot be evaluated on the event: " + e.getMessage() + PROPERTIES, e);
         }
         if (value == null && attribute.equals("tenant")) {
             throw invalid(what + " is null. Give the event a tenant, or end the expression with ?: 'default'", null);
@@ -151,11 +166,11 @@ public final class EventMapping {
                         null);
             case Enum<?> constant -> constant.name();
             // The toString of any other type may differ between equal ids, which would split an entity's events.
-            case CharSequence _, Number _, UUID _ -> value.toString();
+            case CharSequence _, Number _, UUID _, TemporalAccessor _ -> value.toString();
             default ->
                 throw invalid(
                         what + " is a " + value.getClass().getName()
-                                + ", not a string, number, UUID or enum, or a value object"
+                                + ", not a string, number, UUID or enum, a date or time, or a value object"
                                 + " with one such field. Select one of its properties, or call toString() in the expression",
                         null);
         };

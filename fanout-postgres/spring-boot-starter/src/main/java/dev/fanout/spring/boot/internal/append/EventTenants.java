@@ -17,6 +17,9 @@ import org.springframework.util.function.SingletonSupplier;
 /** Decides what a {@link FanoutEvent} without {@code tenant} means in one application. Thread-safe. */
 public final class EventTenants {
 
+    /** The application's beans, which the expressions of an event may call. */
+    final SingletonSupplier<BeanFactory> beans;
+
     private final SingletonSupplier<Optional<DeliveryContext>> context;
 
     /** For each entity type, the name of a class with an id that names its tenant. */
@@ -29,7 +32,8 @@ public final class EventTenants {
 
     /** Creates an instance that looks up the context at its first use. */
     public EventTenants(Supplier<? extends BeanFactory> beans) {
-        context = SingletonSupplier.of(() -> find(beans.get()));
+        this.beans = SingletonSupplier.of(beans::get);
+        context = SingletonSupplier.of(() -> find(this.beans.obtain()));
     }
 
     /** A customizer or the application's own engine may have a context that is not a bean. */

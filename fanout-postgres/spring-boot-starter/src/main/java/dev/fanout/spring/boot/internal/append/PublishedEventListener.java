@@ -8,6 +8,7 @@ import dev.fanout.spring.boot.FanoutEvent;
 import java.sql.SQLException;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
@@ -15,7 +16,6 @@ import org.springframework.context.ApplicationEvent;
 import org.springframework.context.PayloadApplicationEvent;
 import org.springframework.context.event.GenericApplicationListener;
 import org.springframework.core.ResolvableType;
-import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.dao.CannotAcquireLockException;
 import org.springframework.dao.InvalidDataAccessApiUsageException;
 import org.springframework.transaction.support.TransactionSynchronization;
@@ -28,6 +28,7 @@ public final class PublishedEventListener implements GenericApplicationListener 
     private final Supplier<@Nullable DataSource> dataSource;
     private final EventTenants tenants;
     private final Map<Class<?>, EventMapping> mappings = new ConcurrentHashMap<>();
+    private volatile Consumer<Class<?>> classCheck = _ -> {};
 
     /**
      * Creates the listener. Spring creates listeners at the first event of any type, so the dependencies are lazy.
@@ -48,6 +49,12 @@ public final class PublishedEventListener implements GenericApplicationListener 
         return tenants;
     }
 
+    /** Sets a check that runs until a class has passed it, and throws to refuse the publication. */
+    public void checkClassesWith(Consumer<Class<?>> check) {
+        classCheck = check;
+        mappings.clear();
+    }
+
     /** The multicaster caches the answer per type, so other events never reach this listener. */
     @Override
     public boolean supportsEventType(ResolvableType eventType) {
@@ -56,7 +63,7 @@ public final class PublishedEventListener implements GenericApplicationListener 
     }
 
     private static boolean isAnnotated(Class<?> type) {
-        return AnnotatedElementUtils.hasAnnotation(type, FanoutEvent.class);
+        return EventMapping.annotationOf(type) != null;
     }
 
     @Override
@@ -76,8 +83,10 @@ public final class PublishedEventListener implements GenericApplicationListener 
                 ? wrapper.getPayload()
                 : event;
         try {
-            EventMapping mapping =
-                    mappings.computeIfAbsent(payload.getClass(), type -> new EventMapping(type, tenants));
+            EventMapping mapping = mappings.computeIfAbsent(payload.getClass(), type -> {
+                classCheck.accept(type);
+                return new EventMapping(type, tenants);
+            });
             Append append = mapping.toAppend(payload);
             EventAppender target = appender.get();
             if (mapping.hasFallbackTransaction() && !canJoin()) {

@@ -5,7 +5,6 @@ import dev.fanout.Event;
 import dev.fanout.Filter;
 import dev.fanout.Outcome;
 import dev.fanout.internal.bridge.EngineAccess;
-import dev.fanout.spring.boot.FanoutEvent;
 import dev.fanout.spring.boot.OnEvent;
 import dev.fanout.spring.boot.OnReset;
 import dev.fanout.spring.boot.internal.handlers.InvocableMethod.Role;
@@ -40,13 +39,17 @@ final class EventRoutes {
     private final List<Route> routes;
     private final @Nullable InvocableMethod reset;
 
+    /** The methods whose parameter selects their event types. */
+    private final List<InvocableMethod> byClass;
+
     private record Route(
             String pattern,
             Filter types,
             InvocableMethod handler,
             @Nullable FallbackMethod fallback) {}
 
-    private EventRoutes(List<Route> routes, @Nullable InvocableMethod reset) {
+    private EventRoutes(List<Route> routes, @Nullable InvocableMethod reset, List<InvocableMethod> byClass) {
+        this.byClass = byClass;
         this.routes = routes;
         this.reset = reset;
     }
@@ -77,18 +80,17 @@ final class EventRoutes {
                     resets.get(1),
                     DeclaredBean.signature(resets.getFirst()) + " also has @OnReset; keep one such method");
         }
-        return new EventRoutes(
-                routes(bean, type, role, handlers),
-                resets.isEmpty() ? null : InvocableMethod.onReset(bean, type, resets.getFirst(), role));
+        List<InvocableMethod> byClass = new ArrayList<>();
+        List<Route> routes = routes(bean, type, role, handlers, byClass);
+        var reset = resets.isEmpty() ? null : InvocableMethod.onReset(bean, type, resets.getFirst(), role);
+        return new EventRoutes(routes, reset, byClass);
     }
 
     /** Routes exact event types. */
-    static EventRoutes ofTypes(DeclaredBean bean, Map<String, InvocableMethod> handlers) {
-        return new EventRoutes(
-                handlers.entrySet().stream()
-                        .map(entry -> route(bean, entry.getKey().replace("*", "\\*"), entry.getValue()))
-                        .toList(),
-                null);
+    static EventRoutes ofTypes(DeclaredBean bean, Map<String, InvocableMethod> byType, List<InvocableMethod> byClass) {
+        List<Route> routes = new ArrayList<>();
+        byType.forEach((type, handler) -> routes.add(route(bean, type.replace("*", "\\*"), handler)));
+        return new EventRoutes(routes, null, byClass);
     }
 
     /** Lists the annotated methods of any bean, including those of libraries. */
@@ -111,15 +113,17 @@ final class EventRoutes {
                 .toList();
     }
 
-    private static List<Route> routes(DeclaredBean bean, Class<?> type, Role role, List<Method> methods) {
+    private static List<Route> routes(
+            DeclaredBean bean, Class<?> type, Role role, List<Method> methods, List<InvocableMethod> byClass) {
         Map<String, Route> routes = new TreeMap<>();
-        List<InvocableMethod> byClass = new ArrayList<>();
         for (Method method : methods) {
             InvocableMethod handler = InvocableMethod.onEvent(bean, type, method, role);
-            if (annotationOf(method).value().length == 0) {
+            OnEvent annotation = AnnotatedElementUtils.findMergedAnnotation(method, OnEvent.class);
+            List<String> named = List.of(Objects.requireNonNull(annotation).value());
+            if (named.isEmpty()) {
                 byClass.add(handler);
             }
-            for (String pattern : patternsOf(bean, type, method)) {
+            for (String pattern : named.isEmpty() ? List.of(patternOf(bean, type, method)) : named) {
                 Route route = route(bean, pattern, handler);
                 Route other = routes.putIfAbsent(route.pattern(), route);
                 if (other != null && !other.handler().method().equals(method)) {
@@ -146,21 +150,12 @@ final class EventRoutes {
         return type == null ? 0 : 1 + depth(type.getSuperclass());
     }
 
-    private static OnEvent annotationOf(Method method) {
-        return Objects.requireNonNull(AnnotatedElementUtils.findMergedAnnotation(method, OnEvent.class));
-    }
-
-    private static List<String> patternsOf(DeclaredBean bean, Class<?> type, Method method) {
-        OnEvent annotation = annotationOf(method);
-        if (annotation.value().length > 0) {
-            return List.of(annotation.value());
-        }
+    private static String patternOf(DeclaredBean bean, Class<?> type, Method method) {
         for (int i = 0; i < method.getParameterCount(); i++) {
-            Class<?> parameter =
-                    ResolvableType.forMethodParameter(method, i, type).toClass();
-            FanoutEvent event = AnnotatedElementUtils.findMergedAnnotation(parameter, FanoutEvent.class);
-            if (event != null) {
-                return List.of(event.type().replace("*", "\\*"));
+            String own = EventClasses.typeOf(
+                    ResolvableType.forMethodParameter(method, i, type).toClass());
+            if (own != null) {
+                return own.replace("*", "\\*");
             }
         }
         throw bean.refused(
@@ -216,7 +211,7 @@ final class EventRoutes {
             invocable.add(
                     new Route(route.pattern(), route.types(), route.handler().invocableOn(bean, instance), null));
         }
-        return new EventRoutes(invocable, reset == null ? null : reset.invocableOn(bean, instance));
+        return new EventRoutes(invocable, reset == null ? null : reset.invocableOn(bean, instance), byClass);
     }
 
     /** Calls the most specific handler. A queue can hold items of other types; these are skipped. */
@@ -225,6 +220,23 @@ final class EventRoutes {
         return route == null
                 ? Outcome.skip("no @OnEvent method handles the type " + event.type())
                 : route.handler().handle(instance, event, context);
+    }
+
+    /** Returns the class that events of a type are decoded to, or {@code Object} if no method takes a payload. */
+    Class<?> payloadOf(String type) {
+        Route route = routeOf(type);
+        return route == null ? Object.class : route.handler().payloadClass();
+    }
+
+    /** Lists the classes that the methods take, and those that they decode. */
+    Stream<Class<?>> payloadClasses() {
+        return Stream.concat(byClass.stream(), handlers().stream()).map(InvocableMethod::payloadClass);
+    }
+
+    /** Returns whether a method's parameter selects an event class, whether or not the start has found that class. */
+    boolean selects(Class<?> event) {
+        return byClass.stream()
+                .anyMatch(one -> ResolvableType.forType(one.payloadType()).isAssignableFrom(event));
     }
 
     private @Nullable Route routeOf(String type) {
@@ -247,15 +259,11 @@ final class EventRoutes {
                 .filter(method -> method.getName().equals("apply") && method.getParameterTypes()[0] == Event.class)
                 .map(method -> route(bean, ANY_TYPE, InvocableMethod.onEvent(bean, bean.type(), method, role)));
         Stream<Route> receivers = name.isEmpty() ? Stream.empty() : Stream.concat(apply, routes.stream());
-        return new EventRoutes(
-                receivers
-                        .map(route -> {
-                            FallbackMethod fallback =
-                                    FallbackMethod.of(bean, route.handler(), name, role == Role.TRANSACTIONAL);
-                            return new Route(route.pattern(), route.types(), route.handler(), fallback);
-                        })
-                        .toList(),
-                null);
+        Stream<Route> withFallbacks = receivers.map(route -> {
+            FallbackMethod fallback = FallbackMethod.of(bean, route.handler(), name, role == Role.TRANSACTIONAL);
+            return new Route(route.pattern(), route.types(), route.handler(), fallback);
+        });
+        return new EventRoutes(withFallbacks.toList(), null, byClass);
     }
 
     Stream<FallbackMethod> fallbacks() {
@@ -282,25 +290,12 @@ final class EventRoutes {
         return routes.stream().map(Route::handler).distinct().toList();
     }
 
-    /** Returns whether events of a type go to a method that takes this payload class. */
-    boolean decodes(String type, Class<?> payload) {
-        return routes.stream()
-                .filter(route -> route.types().passesType(type))
-                .limit(1)
-                .anyMatch(route -> route.handler().payloadClass() == payload);
-    }
-
     /** Returns whether a type's method takes this class, or names exactly that type and takes no other event class. */
     boolean expects(String type, Class<?> payload) {
-        return routes.stream()
-                .filter(route -> route.types().passesType(type))
-                .limit(1)
-                .anyMatch(route -> {
-                    Class<?> taken = route.handler().payloadClass();
-                    return (taken != Object.class && taken.isAssignableFrom(payload))
-                            || (!route.types().types().isEmpty()
-                                    && !AnnotatedElementUtils.hasAnnotation(taken, FanoutEvent.class));
-                });
+        Route route = routeOf(type);
+        Class<?> taken = payloadOf(type);
+        return (taken != Object.class && taken.isAssignableFrom(payload))
+                || (route != null && !route.types().types().isEmpty() && EventClasses.typeOf(taken) == null);
     }
 
     boolean handles(String type) {

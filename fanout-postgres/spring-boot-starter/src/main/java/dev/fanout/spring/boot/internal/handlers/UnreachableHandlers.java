@@ -20,7 +20,6 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.util.ReflectionUtils;
 
 /**
@@ -37,8 +36,8 @@ final class UnreachableHandlers {
     static void check(
             DeclaredBean bean, EventRoutes methods, String child, @Nullable String stream, @Nullable Filter filter) {
         List<InvocableMethod> handlers = methods.handlers();
-        handlers.forEach(
-                handler -> check(bean, handler, type -> methods.decodes(type, handler.payloadClass()), child, stream));
+        handlers.forEach(handler ->
+                check(bean, handler, type -> methods.payloadOf(type) == handler.payloadClass(), child, stream));
         if (filter != null && !handlers.isEmpty()) {
             for (Filter.Condition condition : filter.conditions()) {
                 checkCondition(
@@ -56,7 +55,7 @@ final class UnreachableHandlers {
             String child,
             @Nullable String stream) {
         Class<?> payload = handler.payloadClass();
-        FanoutEvent event = AnnotatedElementUtils.findMergedAnnotation(payload, FanoutEvent.class);
+        FanoutEvent event = EventMapping.annotationOf(payload);
         if (event == null) {
             return;
         }

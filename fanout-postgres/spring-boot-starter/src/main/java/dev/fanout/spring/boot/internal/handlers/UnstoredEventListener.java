@@ -13,9 +13,9 @@ import org.springframework.context.PayloadApplicationEvent;
 import org.springframework.context.event.GenericApplicationListenerAdapter;
 import org.springframework.context.support.AbstractApplicationContext;
 import org.springframework.core.ResolvableType;
-import org.springframework.core.annotation.AnnotatedElementUtils;
+import org.springframework.dao.InvalidDataAccessApiUsageException;
 
-/** Warns, once per class, about a published event that is meant for fanout and is not appended, or misses a handler. Thread-safe. */
+/** Refuses a {@link FanoutEvent} that nothing appends. Warns once of each other class that only handlers take. Thread-safe. */
 public final class UnstoredEventListener implements ApplicationListener<PayloadApplicationEvent<?>> {
 
     private static final Logger LOG = LoggerFactory.getLogger(UnstoredEventListener.class);
@@ -30,23 +30,23 @@ public final class UnstoredEventListener implements ApplicationListener<PayloadA
     public UnstoredEventListener() {}
 
     @Override
+    public boolean supportsAsyncExecution() {
+        return false; // the publisher must get the exception
+    }
+
+    @Override
     public void onApplicationEvent(PayloadApplicationEvent<?> event) {
         Class<?> type = event.getPayload().getClass();
         if (!(event.getSource() instanceof AbstractApplicationContext context) || checked.contains(type)) {
             return;
         }
-        if (AnnotatedElementUtils.hasAnnotation(type, FanoutEvent.class)) {
-            if (!checked.add(type)) {
-                return;
+        if (EventClasses.typeOf(type) != null) {
+            var listener = PublishedEventListener.class;
+            if (BeanFactoryUtils.beanNamesForTypeIncludingAncestors(context, listener, true, false).length == 0) {
+                throw new InvalidDataAccessApiUsageException(type.getName() + " is not stored: fanout has no DataSource"
+                        + ". Define one, mark one of several with @FanoutDataSource, or set fanout.enabled=false");
             }
-            checkFound(type, context);
-            if (BeanFactoryUtils.beanNamesForTypeIncludingAncestors(context, PublishedEventListener.class, true, false)
-                            .length
-                    == 0) {
-                LOG.warn(
-                        "{} has @FanoutEvent, but is not stored, because fanout has no DataSource. Define one, mark one of several with @FanoutDataSource, or set fanout.enabled=false",
-                        type.getName());
-            }
+            checked.add(type);
         } else if (context.isActive()
                 && context.isRunning() // before that, the @EventListener methods may not be registered
                 && checked.add(type)
@@ -54,22 +54,6 @@ public final class UnstoredEventListener implements ApplicationListener<PayloadA
                 && !hasListener(context, event)) {
             LOG.warn(
                     "{} was published, but is not stored, so its handlers do not receive it. Add @FanoutEvent to the class, or append it with EventAppender",
-                    type.getName());
-        }
-    }
-
-    /** The start finds a subclass only in the packages that it scans. */
-    private static void checkFound(Class<?> type, AbstractApplicationContext context) {
-        Class<?> base = type.getSuperclass();
-        String baseType = EventClasses.typeOf(base);
-        String ownType = EventClasses.typeOf(type);
-        if (baseType != null
-                && !baseType.equals(ownType)
-                && context.getBeanProvider(HandlerRegistry.class).stream().anyMatch(registry -> registry.takes(base))
-                && !EventClasses.subclassesByType(base, context.getBeanFactory())
-                        .containsKey(ownType)) {
-            LOG.warn(
-                    "{} is outside the application's packages, so the handlers of its base class do not receive it. Add its package with @AutoConfigurationPackage",
                     type.getName());
         }
     }

@@ -7,7 +7,6 @@ import static org.awaitility.Awaitility.await;
 
 import dev.fanout.Event;
 import dev.fanout.spring.boot.FanoutConsumer;
-import dev.fanout.spring.boot.FanoutEvent;
 import dev.fanout.spring.boot.FanoutHandler;
 import dev.fanout.spring.boot.FanoutProjection;
 import dev.fanout.spring.boot.FanoutSubscriber;
@@ -31,11 +30,8 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.springframework.boot.autoconfigure.AutoConfigurationPackage;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
-import org.springframework.boot.test.system.CapturedOutput;
-import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.ApplicationContext;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.support.TransactionTemplate;
@@ -43,7 +39,6 @@ import org.springframework.transaction.support.TransactionTemplate;
 /** Methods that take a concrete class whose subclasses have event types of their own. */
 @FanoutTest
 @Tag("long")
-@ExtendWith(OutputCaptureExtension.class)
 class BaseClassParameterTest {
 
     /** The classes that each method has received. */
@@ -280,19 +275,6 @@ class BaseClassParameterTest {
             awaitReceived(Map.of("refunds", List.of(Refund.class)));
             assertThat(Applications.engine(restarted).status().problems()).isEmpty();
         });
-    }
-
-    @FanoutEvent(type = "payment.bartered", entity = "order", id = "id")
-    static class Barter extends Payment {}
-
-    @Test
-    void only_a_subclass_outside_the_scanned_packages_causes_a_warning(CapturedOutput output) {
-        runner(Books.class).run(context -> publish(context, new Wire(), new Visa(), new Barter(), new Barter()));
-
-        assertThat(output.getAll().lines().filter(line -> line.contains("base class")))
-                .singleElement()
-                .asString()
-                .contains("Barter", "@AutoConfigurationPackage");
     }
 
     private ApplicationContextRunner runner(Class<?>... beans) {

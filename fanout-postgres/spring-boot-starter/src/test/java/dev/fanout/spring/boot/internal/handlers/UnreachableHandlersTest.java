@@ -18,8 +18,6 @@ import dev.fanout.spring.boot.FanoutEvent;
 import dev.fanout.spring.boot.FanoutProjection;
 import dev.fanout.spring.boot.FanoutSubscriber;
 import dev.fanout.spring.boot.OnEvent;
-import dev.fanout.spring.boot.autoconfigure.FanoutAppenderAutoConfiguration;
-import dev.fanout.spring.boot.autoconfigure.FanoutAutoConfiguration;
 import dev.fanout.testkit.Drained;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
@@ -30,7 +28,6 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
-import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
@@ -220,17 +217,6 @@ class UnreachableHandlersTest {
             assertThat(log.getAll())
                     .doesNotContain("receives no", "receive no", "similar type", "is not stored", "another value");
         });
-    }
-
-    @Test
-    void anEventWithoutAnEngineIsReported(CapturedOutput log) {
-        new ApplicationContextRunner()
-                .withConfiguration(
-                        AutoConfigurations.of(FanoutAutoConfiguration.class, FanoutAppenderAutoConfiguration.class))
-                .run(context -> context.publishEvent(new Placed("1", "DE")));
-
-        assertThat(log.getAll())
-                .containsOnlyOnce("$Placed has @FanoutEvent, but is not stored, because fanout has no DataSource");
     }
 
     private ApplicationContextRunner runner(Class<?>... beans) {

@@ -1,0 +1,256 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.spring.boot.internal.handlers;
+
+import static dev.fanout.spring.boot.internal.handlers.Applications.TIMEOUT;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import com.example.eventclasses.inherited.InheritingEvents;
+import com.example.eventclasses.inherited.InheritingEvents.AuditedRefund;
+import com.example.eventclasses.inherited.InheritingEvents.CardPayment;
+import com.example.eventclasses.inherited.InheritingEvents.Pallet;
+import com.example.eventclasses.inherited.InheritingEvents.Parcel;
+import com.example.eventclasses.inherited.InheritingEvents.Payment;
+import com.example.eventclasses.inherited.InheritingEvents.Refund;
+import com.example.eventclasses.inherited.InheritingEvents.Reviewed;
+import com.example.eventclasses.misspelled.MisspelledEvents;
+import com.fasterxml.jackson.annotation.JsonTypeInfo;
+import dev.fanout.Codec;
+import dev.fanout.StartRefusedException;
+import dev.fanout.spring.boot.FanoutEvent;
+import dev.fanout.spring.boot.FanoutHandler;
+import dev.fanout.spring.boot.FanoutProjection;
+import dev.fanout.spring.boot.OnEvent;
+import dev.fanout.testkit.FanoutTest;
+import dev.fanout.testkit.TestDatabase;
+import java.time.LocalDate;
+import java.time.YearMonth;
+import java.util.List;
+import java.util.Locale;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.context.ApplicationContext;
+import org.springframework.dao.InvalidDataAccessApiUsageException;
+import org.springframework.transaction.PlatformTransactionManager;
+import org.springframework.transaction.support.TransactionTemplate;
+import tools.jackson.databind.json.JsonMapper;
+
+/** The event classes that fail at the start or at their publication, and their nearest correct forms. */
+@FanoutTest
+@Tag("long")
+class EventClassRefusalsTest {
+
+    private static final List<Class<?>> RECEIVED = new CopyOnWriteArrayList<>();
+
+    private final TestDatabase database;
+
+    EventClassRefusalsTest(TestDatabase database) {
+        this.database = database;
+    }
+
+    @BeforeEach
+    void emptyDatabase() {
+        database.execute("drop schema if exists fanout cascade");
+        RECEIVED.clear();
+    }
+
+    @FanoutEvent(type = "order.moved", entity = "order", id = "id", tenant = "shopp ?: 'default'")
+    record BadTenant(String id, String shop) {}
+
+    static class TakesBadTenant {
+        @FanoutHandler("moves")
+        void on(BadTenant event) {}
+    }
+
+    @FanoutEvent(type = "order.moved", entity = "order", id = "#{id}")
+    record BadSyntax(String id) {}
+
+    static class TakesBadSyntax {
+        @FanoutHandler("moves")
+        void on(BadSyntax event) {}
+    }
+
+    @Test
+    @Tag("core")
+    void a_property_that_a_concrete_class_lacks_is_refused_at_the_start() {
+        assertRefused(runner(MisspelledEvents.class), "PlacedOnline", "id = \"orderId\"");
+    }
+
+    @Test
+    void the_expressions_of_a_class_that_a_handler_takes_are_checked_too() {
+        assertRefused(runner(TakesBadTenant.class), "BadTenant", "no property shopp");
+        assertRefused(runner(TakesBadSyntax.class), "BadSyntax", "not a SpEL expression");
+    }
+
+    @FanoutEvent(type = "day.closed", entity = "order", id = "day", tenant = "month")
+    record DayClosed(LocalDate day, YearMonth month) {}
+
+    @FanoutEvent(type = "order.named", entity = "order", id = "@names.lower(name)", tenant = "@names.lower('NORTH')")
+    record Named(String name) {}
+
+    public static class Names {
+        public String lower(String name) {
+            return name.toLowerCase(Locale.ROOT);
+        }
+    }
+
+    @Test
+    void an_expression_may_yield_a_date_or_call_a_bean() {
+        runner().withBean("names", Names.class).run(context -> {
+            publish(context, new DayClosed(LocalDate.of(2026, 3, 1), YearMonth.of(2026, 3)), new Named("ADA"));
+
+            assertThat(database.column("select tenant || ' ' || id from fanout.entity"))
+                    .containsExactlyInAnyOrder("2026-03 2026-03-01", "north ada");
+        });
+    }
+
+    static class TakesPayments {
+        @FanoutHandler("payments")
+        void on(Payment payment) {
+            RECEIVED.add(payment.getClass());
+        }
+    }
+
+    @FanoutProjection(name = "totals", stream = "orders")
+    static class ProjectsPayments {
+        @OnEvent
+        void on(Payment payment) {}
+    }
+
+    @Test
+    @Tag("core")
+    void a_subclass_that_would_lose_a_property_is_refused_at_the_start() {
+        assertRefused(
+                runner(InheritingEvents.class, TakesPayments.class),
+                "CardPayment",
+                "own @FanoutEvent",
+                "@JsonTypeInfo");
+    }
+
+    @Test
+    void such_a_subclass_is_also_refused_in_a_library_for_a_projection_and_with_jackson_2() {
+        assertRefused(runner(ProjectsPayments.class), "'totals'", "CardPayment");
+        Codec jackson2 = Codec.jackson2(new com.fasterxml.jackson.databind.ObjectMapper());
+        assertRefused(runner(TakesPayments.class).withBean(Codec.class, () -> jackson2), "CardPayment");
+    }
+
+    static class TakesOthers {
+        @FanoutHandler("others")
+        void on(Refund refund) {
+            RECEIVED.add(refund.getClass());
+        }
+
+        @FanoutHandler("others")
+        void on(Parcel parcel) {
+            RECEIVED.add(parcel.getClass());
+        }
+    }
+
+    @Test
+    void a_subclass_passes_without_further_properties_with_type_information_or_without_a_handler() {
+        runner(InheritingEvents.class, TakesOthers.class).run(context -> {
+            publish(context, new CardPayment(), new AuditedRefund(), new Refund() {}, new Pallet());
+
+            awaitReceived(Refund.class, Refund.class, Pallet.class);
+            assertThat(storedTypes()).contains("payment.made");
+        });
+    }
+
+    @JsonTypeInfo(use = JsonTypeInfo.Id.CLASS)
+    interface StoresClass {}
+
+    @Test
+    void the_type_information_may_come_from_a_mix_in() {
+        Codec codec = Codec.jackson3(
+                JsonMapper.builder().addMixIn(Payment.class, StoresClass.class).build());
+
+        runner(TakesPayments.class).withBean(Codec.class, () -> codec).run(context -> {
+            publish(context, new CardPayment());
+
+            awaitReceived(CardPayment.class);
+        });
+    }
+
+    static class Unannotated extends Refund {}
+
+    @FanoutEvent(type = "refund.bartered", entity = "order", id = "id")
+    static class Grandchild extends Unannotated {}
+
+    @FanoutEvent(type = "order.rated", entity = "order", id = "id")
+    record Rated(String id) implements Reviewed {}
+
+    static class PartialRefund extends Refund {
+        public int cents = 50;
+    }
+
+    static class TakesReviews {
+        @FanoutHandler("reviews")
+        void on(Reviewed reviewed) {}
+    }
+
+    @Test
+    @Tag("core")
+    void a_subclass_outside_the_scanned_packages_is_refused_at_each_publication() {
+        runner(InheritingEvents.class, TakesOthers.class, TakesReviews.class).run(context -> {
+            for (Object event : List.of(new Grandchild(), new Grandchild(), new Rated("1"))) {
+                assertThatThrownBy(() -> publish(context, new Refund(), event))
+                        .isInstanceOf(InvalidDataAccessApiUsageException.class)
+                        .hasMessageContainingAll(event.getClass().getName(), "@AutoConfigurationPackage");
+            }
+            assertThatThrownBy(() -> publish(context, new PartialRefund()))
+                    .hasMessageContainingAll("PartialRefund", "@JsonTypeInfo");
+
+            assertThat(storedTypes()).isEmpty();
+        });
+    }
+
+    @FanoutEvent(type = "voucher.issued", entity = "voucher", id = "id")
+    static class Voucher extends Refund {}
+
+    @FanoutProjection(name = "barters", stream = "orders")
+    static class NamesTheType {
+        @OnEvent
+        void on(Refund refund) {}
+
+        @OnEvent("refund.bartered")
+        void bartered(Refund refund) {}
+    }
+
+    @Test
+    void such_a_subclass_passes_if_the_declared_stream_does_not_carry_it_or_a_method_names_its_type() {
+        runner(TakesOthers.class)
+                .withPropertyValues("fanout.streams.vouchers.entities=voucher")
+                .run(context -> publish(context, new Voucher()));
+        runner(NamesTheType.class).run(context -> publish(context, new Grandchild()));
+
+        assertThat(storedTypes()).containsExactlyInAnyOrder("voucher.issued", "refund.bartered");
+    }
+
+    private ApplicationContextRunner runner(Class<?>... beans) {
+        return Applications.runner(database.pool(8), beans);
+    }
+
+    private List<String> storedTypes() {
+        return database.column("select type from fanout.event");
+    }
+
+    private static void assertRefused(ApplicationContextRunner runner, String... parts) {
+        runner.run(context -> assertThat(context)
+                .getFailure()
+                .isInstanceOf(StartRefusedException.class)
+                .hasMessageContainingAll(parts));
+    }
+
+    private static void publish(ApplicationContext context, Object... events) {
+        new TransactionTemplate(context.getBean(PlatformTransactionManager.class))
+                .executeWithoutResult(_ -> List.of(events).forEach(context::publishEvent));
+    }
+
+    private static void awaitReceived(Class<?>... expected) {
+        await().atMost(TIMEOUT).untilAsserted(() -> assertThat(RECEIVED).containsExactly(expected));
+    }
+}
