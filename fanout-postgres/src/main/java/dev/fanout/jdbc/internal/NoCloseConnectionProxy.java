@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.jdbc.internal;
 
+import static dev.fanout.jdbc.internal.Proxies.forward;
+import static dev.fanout.jdbc.internal.Proxies.newProxy;
+
 import dev.fanout.FanoutException;
 import dev.fanout.Work;
 import java.lang.reflect.InvocationHandler;
-import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 import java.sql.Connection;
@@ -98,18 +100,6 @@ public final class NoCloseConnectionProxy implements InvocationHandler {
         if (autoCommitPending) {
             autoCommitPending = false;
             connection.setAutoCommit(true);
-        }
-    }
-
-    private static Object newProxy(InvocationHandler handler, Class<?>... interfaces) {
-        return Proxy.newProxyInstance(NoCloseConnectionProxy.class.getClassLoader(), interfaces, handler);
-    }
-
-    private static Object forward(Object target, Method method, Object[] arguments) throws Throwable {
-        try {
-            return method.invoke(target, arguments);
-        } catch (InvocationTargetException e) {
-            throw e.getCause();
         }
     }
 

@@ -12,6 +12,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.ToIntFunction;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
@@ -157,6 +158,15 @@ public sealed class Parameters permits NamedStatement {
 
     public <R> Parameters setInts(String name, Collection<R> rows, ToIntFunction<R> column) throws SQLException {
         return set(name, rows.stream().mapToInt(column).toArray());
+    }
+
+    public <R> Parameters setFlags(String name, Collection<R> rows, Predicate<R> column) throws SQLException {
+        boolean[] flags = new boolean[rows.size()];
+        int at = 0;
+        for (R row : rows) {
+            flags[at++] = column.test(row);
+        }
+        return set(name, flags);
     }
 
     /** As {@link #addCause}, by name. */

@@ -2,6 +2,7 @@
 package dev.fanout.postgres.rollup;
 
 import dev.fanout.EntityRef;
+import dev.fanout.jdbc.internal.MultiResults;
 import dev.fanout.jdbc.internal.NamedStatement;
 import dev.fanout.postgres.internal.jdbc.Statements;
 import dev.fanout.postgres.rollup.Contribution.Member;
@@ -14,7 +15,6 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -22,18 +22,10 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** Reads and writes the rows of one rollup. A batch of any size takes one round trip to read and one to write. */
-final class RollupTables {
+record RollupTables(String rollup, Statements statements) {
 
     /** The results of the statements that {@link #prepare} puts first. */
     private static final int OPENING_RESULTS = 2;
-
-    private final String rollup;
-    private final Statements statements;
-
-    RollupTables(String rollup, Statements statements) {
-        this.rollup = rollup;
-        this.statements = statements;
-    }
 
     /** Reads the stored shares. Entities without one are omitted. */
     Map<EntityRef, Share> readShares(Collection<EntityRef> requested, Connection tx) throws SQLException {
@@ -43,13 +35,8 @@ final class RollupTables {
                     .add(texts(entities, EntityRef::type))
                     .add(ids(entities))
                     .add(rollup);
-            Map<EntityRef, Share> stored = new HashMap<>();
-            try (ResultSet rows = read.results().skip(OPENING_RESULTS).rows()) {
-                while (rows.next()) {
-                    stored.put(entities.get(rows.getInt(1) - 1), new Share(rows.getLong(2), member(rows)));
-                }
-            }
-            return stored;
+            MultiResults members = read.results().skip(OPENING_RESULTS);
+            return members.toMap(row -> entities.get(row.getInt(1) - 1), row -> new Share(row.getLong(2), member(row)));
         }
     }
 

@@ -23,19 +23,13 @@ import org.jspecify.annotations.Nullable;
  * Calls the database's batch append function. Appends, events and routes are bound as one array per column. Events and
  * routes refer to their append by its 1-based index in the batch.
  */
-final class AppendBatchCall {
+record AppendBatchCall(StoreContext storeContext) {
 
     /** Batches with more characters than this stream their text columns to the server. */
     private static final int LARGE = 1 << 20;
 
     /** PostgreSQL drops the connection at a message of 1 GiB. The rest is left for the other columns. */
     private static final long MAX_STREAMED_BYTES = 900L << 20;
-
-    private final StoreContext storeContext;
-
-    AppendBatchCall(StoreContext storeContext) {
-        this.storeContext = storeContext;
-    }
 
     private record Numbered<V>(int nth, V value) {}
 

@@ -23,16 +23,10 @@ import org.jspecify.annotations.Nullable;
  * Appends one event to each of many distinct entities with a set-based statement. {@link AppendBatchCall} handles all
  * other batches, at three or four statements per entity.
  */
-final class DistinctBatchCall {
+record DistinctBatchCall(StoreContext storeContext) {
 
     /** A smaller batch does not repay the statement's planning and set-up. */
     private static final int MIN_SIZE = 16;
-
-    private final StoreContext storeContext;
-
-    DistinctBatchCall(StoreContext storeContext) {
-        this.storeContext = storeContext;
-    }
 
     static boolean supports(List<EntityAppend> batch) {
         if (batch.size() < MIN_SIZE) {

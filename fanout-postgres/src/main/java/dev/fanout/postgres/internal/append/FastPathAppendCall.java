@@ -19,13 +19,7 @@ import java.util.OptionalLong;
  * time than the append function. On a conflict it writes nothing and gives no reason; {@link SingleEntityAppendCall} then calls the
  * function to get one.
  */
-final class FastPathAppendCall {
-
-    private final StoreContext storeContext;
-
-    FastPathAppendCall(StoreContext storeContext) {
-        this.storeContext = storeContext;
-    }
+record FastPathAppendCall(StoreContext storeContext) {
 
     static boolean supports(EntityAppend append, List<Route> routes) {
         return append.events().size() == 1 && routes.size() == 1 && append.key().isEmpty();

@@ -37,15 +37,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Reads summaries and findings through the public views, so the reader role can call those methods. */
-public final class PostgresAuditRecords implements AuditRecords {
-
-    private final StoreContext storeContext;
-    private final Platform platform;
-
-    public PostgresAuditRecords(StoreContext storeContext, Platform platform) {
-        this.storeContext = storeContext;
-        this.platform = platform;
-    }
+public record PostgresAuditRecords(StoreContext storeContext, Platform platform) implements AuditRecords {
 
     @Override
     public List<EntityState> entities(Scope scope, long after, int limit) {
@@ -247,29 +239,18 @@ public final class PostgresAuditRecords implements AuditRecords {
 
     @Override
     public long request(String audit, int cap) {
-        return change(
-                        "requesting a pass of an audit",
-                        "audit/request-pass",
-                        to -> to.add(cap).add(audit))
-                .orElse(0L);
+        return storeContext.durableTransaction("requesting a pass of an audit", "audit/request-pass", call -> {
+            call.add(cap).add(audit);
+            return call.queryFirst(row -> row.getLong(1)).orElse(0L);
+        });
     }
 
     @Override
     public boolean remove(String audit) {
-        return change("removing an audit", "audit/remove-audit", to -> to.add(audit))
-                .isPresent();
-    }
-
-    /** Runs a durable transaction whose statement returns at most one number. */
-    private Optional<Long> change(String what, String name, Call<?> arguments) {
-        return storeContext.connectionRunner().transaction(what, connection -> {
-            try (NamedStatement call =
-                    storeContext.prepare(connection, "jdbc/begin-engine", "jdbc/commit-durably", name)) {
-                call.add(storeContext.idleTimeout());
-                arguments.on(call);
-                return call.results().skip(3).first(row -> row.getLong(1));
-            }
-        });
+        return storeContext.durableTransaction(
+                "removing an audit",
+                "audit/remove-audit",
+                call -> call.add(audit).queryAny());
     }
 
     private <R> List<R> list(String name, Call<?> arguments, MultiResults.Reader<R> reader) {

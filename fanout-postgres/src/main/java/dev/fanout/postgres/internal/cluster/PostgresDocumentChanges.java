@@ -2,8 +2,6 @@
 package dev.fanout.postgres.internal.cluster;
 
 import dev.fanout.internal.store.PendingChanges;
-import dev.fanout.jdbc.internal.NamedStatement;
-import dev.fanout.jdbc.internal.Parameters;
 import dev.fanout.postgres.internal.jdbc.PipelinedTransactions;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
 import java.util.List;
@@ -18,7 +16,7 @@ public final class PostgresDocumentChanges implements PendingChanges {
 
     public PostgresDocumentChanges(StoreContext storeContext) {
         this.storeContext = storeContext;
-        this.transactions = new PipelinedTransactions(storeContext.connectionRunner());
+        this.transactions = new PipelinedTransactions(storeContext);
     }
 
     @Override
@@ -36,18 +34,9 @@ public final class PostgresDocumentChanges implements PendingChanges {
         return inReadCommitted("collapsing changes of documents", "cluster/collapse-document-changes");
     }
 
-    private boolean inReadCommitted(String what, String query, String... arguments) {
-        return transactions.run(what, (connection, opening, openingResults) -> {
-            try (NamedStatement call = storeContext.prepare(connection, opening, query)) {
-                Parameters parameters = call.add(storeContext.idleTimeout());
-                for (String argument : arguments) {
-                    parameters.add(argument);
-                }
-                return call.results()
-                        .skip(openingResults)
-                        .all(row -> row.getBoolean(1))
-                        .getFirst();
-            }
-        });
+    private boolean inReadCommitted(String what, String query, Object... arguments) {
+        return transactions
+                .call(what, List.of(query), call -> call.addAll(arguments).query(row -> row.getBoolean(1)))
+                .getFirst();
     }
 }

@@ -10,12 +10,10 @@ import dev.fanout.internal.store.DocumentWatch;
 import dev.fanout.internal.store.RebuildRecords;
 import dev.fanout.internal.store.Withdrawals;
 import dev.fanout.jdbc.internal.MultiResults;
-import dev.fanout.jdbc.internal.NamedStatement;
 import dev.fanout.postgres.internal.jdbc.EventRowMapper;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
 import dev.fanout.postgres.internal.jdbc.StoreContext.Call;
 import dev.fanout.postgres.internal.rebuild.RebuildTransitions;
-import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -117,24 +115,17 @@ public final class PostgresDocumentOperations implements DocumentOperations {
     @Override
     public void refresh(String definition, @Nullable List<String> ids) {
         String[] values = ids == null ? new String[0] : ids.toArray(String[]::new);
-        storeContext
-                .connectionRunner()
-                .transaction(
-                        "requesting a refresh of documents",
-                        connection -> call(
-                                connection,
-                                "cluster/refresh-documents",
-                                parameters -> parameters
-                                        .add(definition)
-                                        .add(ids != null)
-                                        .add(values)));
+        storeContext.durableTransaction("requesting a refresh of documents", "cluster/refresh-documents", call -> {
+            call.add(definition).add(ids != null).add(values);
+            return call.results().number();
+        });
     }
 
     @Override
     public long confirmDeletions(String definition, long atMost) {
-        return storeContext.connectionRunner().transaction("confirming deletions of documents", connection -> {
-            long held =
-                    call(connection, "cluster/confirm-document-deletions", parameters -> parameters.add(definition));
+        String what = "confirming deletions of documents";
+        return storeContext.durableTransaction(what, "cluster/confirm-document-deletions", call -> {
+            long held = call.add(definition).results().number();
             if (held > atMost) {
                 // The exception rolls the confirmation back.
                 throw new StartRefusedException(
@@ -152,21 +143,9 @@ public final class PostgresDocumentOperations implements DocumentOperations {
 
     @Override
     public boolean cancelRefresh(long refresh) {
-        long cancelled = storeContext
-                .connectionRunner()
-                .transaction(
-                        "cancelling a refresh of documents",
-                        connection -> call(
-                                connection, "cluster/cancel-document-refresh", parameters -> parameters.add(refresh)));
-        return cancelled > 0;
-    }
-
-    /** Runs the first statement of a durable transaction, which returns one number. */
-    private long call(Connection connection, String name, Call<?> arguments) throws SQLException {
-        try (NamedStatement call = storeContext.prepare(connection, "jdbc/begin-engine", "jdbc/commit-durably", name)) {
-            call.add(storeContext.idleTimeout());
-            arguments.on(call);
-            return call.results().skip(3).number();
-        }
+        return storeContext.durableTransaction(
+                "cancelling a refresh of documents",
+                "cluster/cancel-document-refresh",
+                call -> call.add(refresh).results().number() > 0);
     }
 }

@@ -20,27 +20,25 @@ public record PostgresFailureFacts(StoreContext context) implements FailureFacts
     @Override
     public void failed(List<Failure> failures) {
         List<Failed> texts = failures.stream().map(Failure::failed).toList();
-        new PipelinedTransactions(context.connectionRunner()).run("storing failures", (connection, opening, _) -> {
-            try (var call = context.prepare(connection, opening, "cluster/store-failure-facts")) {
-                call.add(context.idleTimeout())
-                        .setInts("attachments", texts, Failed::attachment)
-                        .setInts("partitions", texts, Failed::partition)
-                        .setCauses("causes", texts, Failed::cause)
-                        .setTexts("kinds", failures, failure -> failure.kind().name())
-                        .setTexts("tenants", failures, of(e -> e.entity().tenant()))
-                        .setTexts("types", failures, of(e -> e.entity().type()))
-                        .setTexts("ids", failures, of(e -> e.entity().id()))
-                        .setTexts("event_types", failures, of(FailedEvent::type))
-                        .setTexts("versions", failures, of(FailedEvent::version))
-                        .setTexts("retry_millis", failures, of(e -> e.retryIn().toMillis()))
-                        .setTexts("suspects", failures, of(FailedEvent::suspect))
-                        .setTexts("holds", failures, of(FailedEvent::holds))
-                        .setTexts(
-                                "grace_millis",
-                                failures,
-                                failure -> String.valueOf(failure.grace().toMillis()));
-                return call.execute();
-            }
+        List<String> names = List.of("cluster/store-failure-facts");
+        new PipelinedTransactions(context).call("storing failures", names, call -> {
+            call.setInts("attachments", texts, Failed::attachment)
+                    .setInts("partitions", texts, Failed::partition)
+                    .setCauses("causes", texts, Failed::cause)
+                    .setTexts("kinds", failures, failure -> failure.kind().name())
+                    .setTexts("tenants", failures, of(e -> e.entity().tenant()))
+                    .setTexts("types", failures, of(e -> e.entity().type()))
+                    .setTexts("ids", failures, of(e -> e.entity().id()))
+                    .setTexts("event_types", failures, of(FailedEvent::type))
+                    .setTexts("versions", failures, of(FailedEvent::version))
+                    .setTexts("retry_millis", failures, of(e -> e.retryIn().toMillis()))
+                    .setTexts("suspects", failures, of(FailedEvent::suspect))
+                    .setTexts("holds", failures, of(FailedEvent::holds))
+                    .setTexts(
+                            "grace_millis",
+                            failures,
+                            failure -> String.valueOf(failure.grace().toMillis()));
+            return call.execute();
         });
     }
 

@@ -14,17 +14,13 @@ import dev.fanout.internal.store.RemedyTemplate;
 import dev.fanout.internal.store.TableSize;
 import dev.fanout.jdbc.internal.MultiResults;
 import dev.fanout.jdbc.internal.NamedStatement;
-import dev.fanout.jdbc.internal.Parameters;
 import dev.fanout.postgres.internal.audit.AuditRows;
 import dev.fanout.postgres.internal.jdbc.CounterColumns;
 import dev.fanout.postgres.internal.jdbc.EventRowMapper;
 import dev.fanout.postgres.internal.jdbc.PipelinedTransactions;
-import dev.fanout.postgres.internal.jdbc.PooledConnectionRunner;
 import dev.fanout.postgres.internal.jdbc.ProblemParameters;
-import dev.fanout.postgres.internal.jdbc.Statements;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
 import java.sql.Connection;
-import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -42,24 +38,20 @@ import java.util.Set;
 public final class PostgresLagStore implements Lag {
 
     private final StoreContext storeContext;
-    private final PooledConnectionRunner connectionRunner;
-    private final Statements statements;
     private final PipelinedTransactions transactions;
 
     public PostgresLagStore(StoreContext storeContext) {
         this.storeContext = storeContext;
-        this.connectionRunner = storeContext.connectionRunner();
-        this.statements = storeContext.statements();
-        this.transactions = new PipelinedTransactions(connectionRunner);
+        this.transactions = new PipelinedTransactions(storeContext);
     }
 
     @Override
     public Reading read() {
-        return connectionRunner.autocommit("reading the lag", this::read);
+        return storeContext.connectionRunner().autocommit("reading the lag", this::read);
     }
 
     private Reading read(Connection connection) throws SQLException {
-        try (NamedStatement call = statements.prepare(
+        try (NamedStatement call = storeContext.prepare(
                 connection,
                 "jdbc/plan-by-index",
                 "cluster/read-problems",
@@ -188,13 +180,10 @@ public final class PostgresLagStore implements Lag {
 
     @Override
     public void report(Status.Problem problem, Duration validFor) {
-        transactions.run("reporting a problem", (connection, opening, openingResults) -> {
-            try (NamedStatement call = statements.prepare(
-                    connection, opening, "cluster/report-problem", "cluster/remove-expired-problems")) {
-                call.add(storeContext.idleTimeout());
-                return report(call, problem, validFor);
-            }
-        });
+        transactions.call(
+                "reporting a problem",
+                List.of("cluster/report-problem", "cluster/remove-expired-problems"),
+                call -> report(call, problem, validFor));
     }
 
     /** Runs a call that includes report-problem.sql. */
@@ -205,19 +194,17 @@ public final class PostgresLagStore implements Lag {
 
     @Override
     public void resolve(String kind, String subject) {
-        transactions.run("resolving a problem", (connection, opening, openingResults) -> {
-            try (NamedStatement call = statements.prepare(connection, opening, "cluster/resolve-problem")) {
-                call.add(storeContext.idleTimeout()).addCause(kind).addCause(subject);
-                return call.execute();
-            }
+        transactions.call("resolving a problem", List.of("cluster/resolve-problem"), call -> {
+            call.addCause(kind).addCause(subject);
+            return call.execute();
         });
     }
 
     @Override
     public List<TableSize> tableSizes() {
-        return connectionRunner.autocommit("reading the table sizes", connection -> {
+        return storeContext.connectionRunner().autocommit("reading the table sizes", connection -> {
             try (NamedStatement call =
-                    statements.prepare(connection, "cluster/limit-lock-wait", "cluster/read-table-sizes")) {
+                    storeContext.prepare(connection, "cluster/limit-lock-wait", "cluster/read-table-sizes")) {
                 return call.results().skip(1).all(PostgresLagStore::tableSize);
             }
         });
@@ -233,12 +220,11 @@ public final class PostgresLagStore implements Lag {
 
     @Override
     public void sampleTableSizes() {
-        connectionRunner.autocommit("sampling the table sizes", connection -> {
+        storeContext.connectionRunner().autocommit("sampling the table sizes", connection -> {
             // Runs between a node's lease passes, which must not wait for a synchronous standby.
-            String sql =
-                    statements.chain("cluster/limit-lock-wait", "queue/commit-locally", "cluster/sample-table-sizes");
-            try (PreparedStatement statement = connection.prepareStatement(sql)) {
-                return statement.execute();
+            try (NamedStatement call = storeContext.prepare(
+                    connection, "cluster/limit-lock-wait", "queue/commit-locally", "cluster/sample-table-sizes")) {
+                return call.execute();
             }
         });
     }
@@ -271,20 +257,15 @@ public final class PostgresLagStore implements Lag {
 
     @Override
     public List<String> reportUnrouted(Problem problem, Set<String> entityTypes) {
-        return transactions.run("reporting a problem", (connection, opening, openingResults) -> {
-            try (NamedStatement call = storeContext.prepare(connection, opening, "cluster/report-unrouted")) {
-                call.add(storeContext.idleTimeout());
-                call.set("kind", problem.kind())
-                        .setCause("subject", problem.subject())
-                        .set("severity", problem.severity().name())
-                        .setCause("cause", Causes.storable(problem.cause()))
-                        .setCause("remedy", Causes.storable(problem.remedy()))
-                        .set("types", connection.createArrayOf("text", entityTypes.toArray()));
-                return call.results()
-                        .skip(openingResults)
-                        .all(row -> List.of((String[]) row.getArray(1).getArray()))
-                        .getFirst();
-            }
+        return transactions.call("reporting a problem", List.of("cluster/report-unrouted"), call -> {
+            call.set("kind", problem.kind())
+                    .setCause("subject", problem.subject())
+                    .set("severity", problem.severity().name())
+                    .setCause("cause", Causes.storable(problem.cause()))
+                    .setCause("remedy", Causes.storable(problem.remedy()))
+                    .set("types", entityTypes.toArray(String[]::new));
+            return call.query(row -> List.of((String[]) row.getArray(1).getArray()))
+                    .getFirst();
         });
     }
 
@@ -296,14 +277,11 @@ public final class PostgresLagStore implements Lag {
     }
 
     private void run(String name, String... arguments) {
-        transactions.run("accepting a loss", (connection, opening, openingResults) -> {
-            try (NamedStatement call = storeContext.prepare(connection, opening, name)) {
-                Parameters parameters = call.add(storeContext.idleTimeout());
-                for (String argument : arguments) {
-                    parameters.addCause(argument);
-                }
-                return call.execute();
+        transactions.call("accepting a loss", List.of(name), call -> {
+            for (String argument : arguments) {
+                call.addCause(argument);
             }
+            return call.execute();
         });
     }
 }

@@ -7,10 +7,8 @@ import dev.fanout.internal.store.Lease;
 import dev.fanout.internal.store.Repartitioning;
 import dev.fanout.jdbc.internal.NamedStatement;
 import dev.fanout.postgres.internal.jdbc.PooledConnectionRunner;
-import dev.fanout.postgres.internal.jdbc.Statements;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
 import java.sql.Connection;
-import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.Map;
@@ -24,24 +22,14 @@ import java.util.Set;
  * has committed by then, and any later one fails its fencing check. The next owner of the lane reads the new set before
  * it publishes. Child streams need nothing more, because forwarded records also pass through the outbox.
  */
-public final class PostgresRepartitioning implements Repartitioning {
-
-    private final StoreContext storeContext;
-    private final PooledConnectionRunner connectionRunner;
-    private final Statements statements;
-
-    public PostgresRepartitioning(StoreContext storeContext) {
-        this.storeContext = storeContext;
-        this.connectionRunner = storeContext.connectionRunner();
-        this.statements = storeContext.statements();
-    }
+public record PostgresRepartitioning(StoreContext storeContext) implements Repartitioning {
 
     @Override
     public boolean repartition(String name, int partitions) {
         String channel = storeContext.channelNames().released();
-        return connectionRunner.transaction("repartitioning " + name, connection -> {
+        return storeContext.connectionRunner().transaction("repartitioning " + name, connection -> {
             // All streams, because a rebuild further down locks only its own stream.
-            statements
+            storeContext
                     .prepare(connection, "jdbc/begin-open", "topology/lock-all-streams")
                     .run();
             Layout layout = layout(connection);
@@ -54,7 +42,7 @@ public final class PostgresRepartitioning implements Repartitioning {
             }
             layout.checkMayRepartition(stream, partitions);
             InclusionRules.checkMayRepartition(layout, stream);
-            try (NamedStatement call = statements.prepare(
+            try (NamedStatement call = storeContext.prepare(
                     connection, "cluster/add-partition-set", "topology/raise-lanes", "topology/notify-released")) {
                 call.add(stream.no())
                         .add(partitions)
@@ -89,8 +77,8 @@ public final class PostgresRepartitioning implements Repartitioning {
     /** Reads the layout from a survey, which includes the running rebuilds. */
     private Layout layout(Connection connection) throws SQLException {
         ClusterSurveyRowMapper survey = new ClusterSurveyRowMapper(storeContext.highestIncarnation(), time -> false);
-        try (PreparedStatement statement = connection.prepareStatement(statements.get("cluster/survey"));
-                ResultSet rows = statement.executeQuery()) {
+        try (NamedStatement call = storeContext.prepare(connection, "cluster/survey");
+                ResultSet rows = call.executeQuery()) {
             while (rows.next()) {
                 survey.add(rows);
             }
@@ -101,17 +89,18 @@ public final class PostgresRepartitioning implements Repartitioning {
     @Override
     public boolean pass(Layout.Attachment attachment, int set) {
         String what = "passing the barrier of " + attachment.child();
-        if (!connectionRunner.autocommit(what, connection -> isAtBarrier(connection, attachment, set, true))) {
+        PooledConnectionRunner runner = storeContext.connectionRunner();
+        if (!runner.autocommit(what, connection -> isAtBarrier(connection, attachment, set, true))) {
             return false;
         }
         String channel = storeContext.channelNames().released();
-        return connectionRunner.transaction(what, connection -> {
+        return runner.transaction(what, connection -> {
             lockBarrier(connection, attachment, set);
             if (!isAtBarrier(connection, attachment, set, true)) {
                 return false;
             }
             String child = enterNextSet(connection, attachment, set);
-            try (NamedStatement call = statements.prepare(
+            try (NamedStatement call = storeContext.prepare(
                     connection, "cluster/move-parked", "topology/move-blocks", "topology/notify-released")) {
                 call.add(attachment.no()).add(child).add(channel);
                 call.execute();
@@ -122,12 +111,13 @@ public final class PostgresRepartitioning implements Repartitioning {
 
     @Override
     public boolean handOverParked(Lease lease, Layout.Attachment attachment, int set, int partition, Set<Long> busy) {
-        return connectionRunner.autocommit("handing over the parked entities of " + attachment.child(), connection -> {
+        String what = "handing over the parked entities of " + attachment.child();
+        return storeContext.connectionRunner().autocommit(what, connection -> {
             if (!isAtBarrier(connection, attachment, set, false)) {
                 return false;
             }
             try (NamedStatement call =
-                    statements.prepare(connection, "jdbc/plan-by-index", "cluster/hand-over-parked")) {
+                    storeContext.prepare(connection, "jdbc/plan-by-index", "cluster/hand-over-parked")) {
                 call.set("attachment", attachment.no())
                         .set("set_index", set)
                         .set("partition", partition)
@@ -143,7 +133,7 @@ public final class PostgresRepartitioning implements Repartitioning {
 
     private boolean isAtBarrier(Connection connection, Layout.Attachment attachment, int set, boolean withRequests)
             throws SQLException {
-        try (NamedStatement call = statements.prepare(connection, "jdbc/plan-by-index", "cluster/is-at-barrier")) {
+        try (NamedStatement call = storeContext.prepare(connection, "jdbc/plan-by-index", "cluster/is-at-barrier")) {
             call.set("attachment", attachment.no())
                     .set("epoch", attachment.epoch())
                     .set("set_index", set)
@@ -153,7 +143,7 @@ public final class PostgresRepartitioning implements Repartitioning {
     }
 
     private void lockBarrier(Connection connection, Layout.Attachment attachment, int set) throws SQLException {
-        try (NamedStatement call = statements.prepare(connection, "jdbc/begin-engine", "cluster/lock-barrier")) {
+        try (NamedStatement call = storeContext.prepare(connection, "jdbc/begin-engine", "cluster/lock-barrier")) {
             call.add(storeContext.idleTimeout())
                     .set("attachment", attachment.no())
                     .set("epoch", attachment.epoch())
@@ -164,7 +154,7 @@ public final class PostgresRepartitioning implements Repartitioning {
 
     /** Returns the child's current name. The commit is durable, because nodes act on it without further checks. */
     private String enterNextSet(Connection connection, Layout.Attachment attachment, int set) throws SQLException {
-        try (NamedStatement call = statements.prepare(connection, "cluster/pass-barrier", "jdbc/commit-durably")) {
+        try (NamedStatement call = storeContext.prepare(connection, "cluster/pass-barrier", "jdbc/commit-durably")) {
             call.set("attachment", attachment.no())
                     .set("epoch", attachment.epoch())
                     .set("set_index", set);

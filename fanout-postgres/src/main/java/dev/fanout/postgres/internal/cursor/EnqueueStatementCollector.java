@@ -102,17 +102,12 @@ public final class EnqueueStatementCollector {
     }
 
     private void bindBlocks(Parameters parameters, Collection<Block> blocks) throws SQLException {
-        boolean[] parked = new boolean[blocks.size()];
-        int at = 0;
-        for (Block block : blocks) {
-            parked[at++] = block.parked();
-        }
         parameters
                 .set("partition", checkpoint.partition())
                 .setLongs("instances", blocks, Block::instance)
                 .setLongs("entities", blocks, Block::entityNo)
                 .setInts("attempts", blocks, Block::attempts)
-                .set("parked", parked)
+                .setFlags("parked", blocks, Block::parked)
                 .setCauses("causes", blocks, Block::cause);
     }
 

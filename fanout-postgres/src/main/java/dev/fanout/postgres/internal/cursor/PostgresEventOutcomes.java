@@ -6,7 +6,6 @@ import dev.fanout.internal.store.EventOutcome;
 import dev.fanout.internal.store.EventOutcomes;
 import dev.fanout.internal.store.Layout.Attachment;
 import dev.fanout.internal.store.Parked.Position;
-import dev.fanout.jdbc.internal.NamedStatement;
 import dev.fanout.postgres.internal.jdbc.EventRowMapper;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
 import java.sql.ResultSet;
@@ -28,11 +27,9 @@ public record PostgresEventOutcomes(StoreContext context) implements EventOutcom
 
     @Override
     public List<EventOutcome> itemStates(String queue, long entityNo) {
-        return context.connectionRunner().autocommit("reading an entity's queue items", connection -> {
-            try (NamedStatement call = context.prepare(connection, "jdbc/plan-by-index", "cursor/read-item-states")) {
-                call.set("queue", queue).set("entity", entityNo);
-                return call.results().skip(1).all(PostgresEventOutcomes::outcome);
-            }
+        return context.callByIndex("reading an entity's queue items", "cursor/read-item-states", call -> {
+            call.set("queue", queue).set("entity", entityNo);
+            return call.query(PostgresEventOutcomes::outcome);
         });
     }
 

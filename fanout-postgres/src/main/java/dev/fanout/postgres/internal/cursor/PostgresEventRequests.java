@@ -47,24 +47,17 @@ public record PostgresEventRequests(StoreContext context) implements EventReques
 
     @Override
     public DiscardResult discardItems(String queue, EntityRef entity, long version) {
-        return context.connectionRunner().transaction("discarding the items of an event", connection -> {
-            try (NamedStatement call =
-                    context.prepare(connection, "jdbc/begin-engine", "jdbc/commit-durably", "cursor/discard-items")) {
-                call.add(context.idleTimeout());
-                bindEvent(call, queue, entity, version);
-                return DiscardResult.valueOf(
-                        call.results().skip(3).all(row -> row.getString(1)).getFirst());
-            }
+        return context.durableTransaction("discarding the items of an event", "cursor/discard-items", call -> {
+            bindEvent(call, queue, entity, version);
+            return DiscardResult.valueOf(call.query(row -> row.getString(1)).getFirst());
         });
     }
 
     @Override
     public Optional<String> instanceHolding(String queue, EntityRef entity, long version) {
-        return context.connectionRunner().autocommit("finding an event in a queue", connection -> {
-            try (NamedStatement call = context.prepare(connection, "cursor/read-holding-instance")) {
-                bindEvent(call, queue, entity, version);
-                return call.results().all(row -> row.getString(1)).stream().findFirst();
-            }
+        return context.call("finding an event in a queue", "cursor/read-holding-instance", call -> {
+            bindEvent(call, queue, entity, version);
+            return call.queryFirst(row -> row.getString(1));
         });
     }
 

@@ -12,10 +12,8 @@ import dev.fanout.jdbc.internal.NamedStatement;
 import dev.fanout.jdbc.internal.Parameters;
 import dev.fanout.postgres.internal.jdbc.EventRowMapper;
 import dev.fanout.postgres.internal.jdbc.PooledConnectionRunner;
-import dev.fanout.postgres.internal.jdbc.Statements;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
 import java.sql.Connection;
-import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -33,17 +31,7 @@ import org.jspecify.annotations.Nullable;
  * Reads parked events, and records requeue and discard requests. The partition's owner executes them ({@link
  * FullCheckpointCall}).
  */
-public final class PostgresParked implements Parked {
-
-    private final StoreContext storeContext;
-    private final PooledConnectionRunner connectionRunner;
-    private final Statements statements;
-
-    public PostgresParked(StoreContext storeContext) {
-        this.storeContext = storeContext;
-        this.connectionRunner = storeContext.connectionRunner();
-        this.statements = storeContext.statements();
-    }
+public record PostgresParked(StoreContext storeContext) implements Parked {
 
     @Override
     public List<Request> requests(Attachment attachment, int partition, int limit) {
@@ -122,7 +110,7 @@ public final class PostgresParked implements Parked {
     @Override
     public long request(Attachment attachment, Selection selection, Action action) {
         return submit(connection -> {
-            try (NamedStatement call = statements.prepare(connection, "cursor/request-parked-action")) {
+            try (NamedStatement call = storeContext.prepare(connection, "cursor/request-parked-action")) {
                 bind(call, attachment, selection).set("action", action.name());
                 return call.results().number();
             }
@@ -130,8 +118,8 @@ public final class PostgresParked implements Parked {
     }
 
     private long submit(PooledConnectionRunner.Step<Long, RuntimeException> writer) {
-        return connectionRunner.transaction("requesting a requeue or discard", connection -> {
-            statements.run(connection, "jdbc/begin-open");
+        return storeContext.connectionRunner().transaction("requesting a requeue or discard", connection -> {
+            storeContext.run(connection, "jdbc/begin-open");
             long requested = writer.on(connection);
             if (requested > 0) {
                 notifyOwners(connection);
@@ -158,7 +146,7 @@ public final class PostgresParked implements Parked {
     @Override
     public long requestSelected(Attachment attachment, List<Selected> selected, Action action) {
         return submit(connection -> {
-            try (NamedStatement call = statements.prepare(connection, "cursor/request-selected")) {
+            try (NamedStatement call = storeContext.prepare(connection, "cursor/request-selected")) {
                 call.setLongs("entities", selected, Selected::entityNo)
                         .setLongs("parked_at_micros", selected, one -> EventRowMapper.micros(one.parkedAt()))
                         .setLongs("versions", selected, Selected::upTo)
@@ -265,32 +253,30 @@ public final class PostgresParked implements Parked {
 
     @Override
     public int retryNow(Attachment attachment, int partition, boolean declared, int retries, Duration staleAfter) {
-        return connectionRunner.autocommit("retrying parked entities", connection -> {
-            try (NamedStatement call = statements.prepare(connection, "jdbc/plan-by-index", "cursor/retry-now")) {
-                call.set("attachment", attachment.no())
+        return requestRetries(
+                "cursor/retry-now",
+                call -> call.set("attachment", attachment.no())
                         .set("partition", partition)
                         .set("declared", declared)
                         .set("retries", retries)
-                        .set("stale_micros", EventRowMapper.micros(staleAfter));
-                long requested = call.results().skip(1).number();
-                if (requested > 0) {
-                    notifyOwners(connection);
-                }
-                return (int) requested;
-            }
-        });
+                        .set("stale_micros", EventRowMapper.micros(staleAfter)));
     }
 
     private int retry(Attachment attachment, List<Duration> schedule, @Nullable Duration staleAfter, int limit) {
-        return connectionRunner.autocommit("retrying parked entities", connection -> {
-            long requested;
-            try (NamedStatement call = statements.prepare(connection, "jdbc/plan-by-index", "cursor/retry-parked")) {
-                call.set("micros", micros(schedule))
-                        .set(
-                                "stale_micros",
-                                staleAfter == null ? null : Long.toString(EventRowMapper.micros(staleAfter)))
+        String staleMicros = staleAfter == null ? null : Long.toString(EventRowMapper.micros(staleAfter));
+        return requestRetries(
+                "cursor/retry-parked",
+                call -> call.set("micros", micros(schedule))
+                        .set("stale_micros", staleMicros)
                         .set("attachment", attachment.no())
-                        .set("limit", limit);
+                        .set("limit", limit));
+    }
+
+    private int requestRetries(String name, StoreContext.Call<?> arguments) {
+        return storeContext.connectionRunner().autocommit("retrying parked entities", connection -> {
+            long requested;
+            try (NamedStatement call = storeContext.prepare(connection, "jdbc/plan-by-index", name)) {
+                arguments.on(call);
                 requested = call.results().skip(1).number();
             }
             if (requested > 0) {
@@ -302,11 +288,9 @@ public final class PostgresParked implements Parked {
 
     @Override
     public int retryDead(String queue, List<Duration> schedule, int limit) {
-        return connectionRunner.autocommit("retrying dead items", connection -> {
-            try (PreparedStatement statement = prepareRetry(connection, "cursor/retry-dead")) {
-                Parameters.of(statement).add(micros(schedule)).add(queue).add(limit);
-                return (int) MultiResults.of(statement).skip(1).number();
-            }
+        return storeContext.callByIndex("retrying dead items", "cursor/retry-dead", call -> {
+            call.add(micros(schedule)).add(queue).add(limit);
+            return (int) call.results().number();
         });
     }
 
@@ -323,36 +307,30 @@ public final class PostgresParked implements Parked {
 
     private List<InstanceEntity> takeInstanceEntities(
             String queue, List<Duration> schedule, @Nullable Long staleMicros, boolean counts, int limit) {
-        return connectionRunner.autocommit("retrying entities that are parked for instances", connection -> {
-            try (NamedStatement call = statements.prepare(connection, "jdbc/plan-by-index", "cursor/take-due-blocks")) {
-                call.set("micros", micros(schedule))
-                        .set("stale_micros", staleMicros)
-                        .set("queue", queue)
-                        .set("limit", limit)
-                        .set("step", counts ? 1 : 0);
-                return call.results()
-                        .skip(1)
-                        .all(row -> new InstanceEntity(
-                                row.getString(1), new EntityRef(row.getString(2), row.getString(3), row.getString(4))));
-            }
-        });
+        return storeContext.callByIndex(
+                "retrying entities that are parked for instances", "cursor/take-due-blocks", call -> {
+                    call.set("micros", micros(schedule))
+                            .set("stale_micros", staleMicros)
+                            .set("queue", queue)
+                            .set("limit", limit)
+                            .set("step", counts ? 1 : 0);
+                    return call.query(row -> new InstanceEntity(
+                            row.getString(1), new EntityRef(row.getString(2), row.getString(3), row.getString(4))));
+                });
     }
 
     @Override
     public Map<EntityRef, RetryState> retryStates(
             Attachment attachment, @Nullable String instance, List<EntityRef> entities) {
-        return connectionRunner.autocommit("reading the retries of parked entities", connection -> {
-            try (NamedStatement call =
-                    statements.prepare(connection, "jdbc/plan-by-index", "cursor/read-retry-states")) {
-                call.setTexts("tenants", entities, EntityRef::tenant)
-                        .setTexts("types", entities, EntityRef::type)
-                        .setTexts("ids", entities, EntityRef::id)
-                        .set("instance", instance)
-                        .set("attachment", attachment.no())
-                        .set("queue", attachment.child());
-                return call.results().skip(1).all(PostgresParked::retryState).stream()
-                        .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue, (first, same) -> first));
-            }
+        return storeContext.callByIndex("reading the retries of parked entities", "cursor/read-retry-states", call -> {
+            call.setTexts("tenants", entities, EntityRef::tenant)
+                    .setTexts("types", entities, EntityRef::type)
+                    .setTexts("ids", entities, EntityRef::id)
+                    .set("instance", instance)
+                    .set("attachment", attachment.no())
+                    .set("queue", attachment.child());
+            return call.query(PostgresParked::retryState).stream()
+                    .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue, (first, same) -> first));
         });
     }
 
@@ -371,16 +349,12 @@ public final class PostgresParked implements Parked {
                         request == null ? null : Action.valueOf(request)));
     }
 
-    private PreparedStatement prepareRetry(Connection connection, String name) throws SQLException {
-        return connection.prepareStatement(statements.chain("jdbc/plan-by-index", name));
-    }
-
     private static long[] micros(List<Duration> schedule) {
         return schedule.stream().mapToLong(EventRowMapper::micros).toArray();
     }
 
     private void notifyOwners(Connection connection) throws SQLException {
-        statements.run(
+        storeContext.run(
                 connection,
                 "cursor/notify-parked-request",
                 storeContext.channelNames(connection).requests());

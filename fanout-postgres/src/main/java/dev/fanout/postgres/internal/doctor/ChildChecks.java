@@ -17,20 +17,12 @@ import java.util.Set;
  * Checks children's nodes and retention where the status cannot be read, as before an upgrade. Its statements must work
  * on the schema of every release.
  */
-final class ChildChecks {
+record ChildChecks(Database database, Limits limits) {
 
     private static final Duration SAMPLE_INTERVAL = Duration.ofMillis(200);
 
     /** Heartbeats are observed for at most this many timeouts, which by default exceeds the default lease length. */
     private static final int OBSERVED_TIMEOUTS = 3;
-
-    private final Database database;
-    private final Limits limits;
-
-    ChildChecks(Database database, Limits limits) {
-        this.database = database;
-        this.limits = limits;
-    }
 
     /** A node that can run an attachment. Node 0 stands for none, and has a lease of length zero. */
     private record Candidate(

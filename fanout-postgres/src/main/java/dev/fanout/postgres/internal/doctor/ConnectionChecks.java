@@ -12,20 +12,10 @@ import org.postgresql.PGConnection;
 import org.postgresql.PGNotification;
 
 /** Checks where the data source leads: to a standby, through a transaction pooler, or past notifications. */
-final class ConnectionChecks {
+record ConnectionChecks(Database database, Server server, Limits limits) {
 
     private static final String USE_DIRECT =
             "Give PostgresStore.Builder.direct(..) a data source that connects straight to the primary, or set WakeMode.NEVER to poll.";
-
-    private final Database database;
-    private final Server server;
-    private final Limits limits;
-
-    ConnectionChecks(Database database, Server server, Limits limits) {
-        this.database = database;
-        this.server = server;
-        this.limits = limits;
-    }
 
     void checkWritable(Report report) throws SQLException {
         if (server.standby()) {

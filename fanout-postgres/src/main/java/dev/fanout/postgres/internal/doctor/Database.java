@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.postgres.internal.doctor;
 
+import dev.fanout.jdbc.internal.MultiResults;
 import dev.fanout.jdbc.internal.OutsideTransactionConnectionSource;
 import dev.fanout.postgres.internal.jdbc.SchemaName;
 import dev.fanout.postgres.internal.jdbc.Statements;
@@ -36,13 +37,8 @@ final class Database {
         this.timeout = timeout;
     }
 
-    @FunctionalInterface
-    interface RowMapper<T> {
-        T map(ResultSet row) throws SQLException;
-    }
-
     /** Runs one query on a connection of its own, so that a broken connection affects no other check. */
-    <T> List<T> query(String name, RowMapper<T> mapper) throws SQLException {
+    <T> List<T> query(String name, MultiResults.Reader<T> mapper) throws SQLException {
         try (Session session = connect()) {
             return session.query(sql(name), mapper);
         }
@@ -100,14 +96,14 @@ final class Database {
             }
         }
 
-        <T> List<T> query(String sql, RowMapper<T> mapper) throws SQLException {
+        <T> List<T> query(String sql, MultiResults.Reader<T> mapper) throws SQLException {
             try (Statement statement = connection.createStatement()) {
                 statement.execute(limited(sql));
                 statement.getMoreResults();
                 List<T> rows = new ArrayList<>();
                 try (ResultSet row = statement.getResultSet()) {
                     while (row.next()) {
-                        rows.add(mapper.map(row));
+                        rows.add(mapper.of(row));
                     }
                 }
                 return rows;

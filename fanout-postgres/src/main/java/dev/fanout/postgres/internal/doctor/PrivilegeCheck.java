@@ -15,18 +15,10 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /** Compares the role's privileges with those that the install script grants to an appender and a runner. */
-final class PrivilegeCheck {
+record PrivilegeCheck(Database database, Server server) {
 
     private static final Pattern TABLE_GRANT =
             Pattern.compile("(?m)^grant ([a-z, ]+) on (\\$\\{schema}\\.[^;]+?)\\s+to \\$\\{roles}_(\\w+);");
-
-    private final Database database;
-    private final Server server;
-
-    PrivilegeCheck(Database database, Server server) {
-        this.database = database;
-        this.server = server;
-    }
 
     private record Privilege(String action, String kind, String name, String object) {
 

@@ -9,17 +9,7 @@ import java.sql.SQLException;
 import java.util.List;
 
 /** Checks the schema's version and its sequences. */
-final class SchemaStateChecks {
-
-    private final Database database;
-    private final Server server;
-    private final SchemaName schema;
-
-    SchemaStateChecks(Database database, Server server, SchemaName schema) {
-        this.database = database;
-        this.server = server;
-        this.schema = schema;
-    }
+record SchemaStateChecks(Database database, Server server, SchemaName schema) {
 
     private record Applied(String script, int checksum, boolean success, boolean required) {}
 

@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Set;
 
 /** Checks the server's configuration, as far as fanout's guarantees depend on it. */
-final class ServerChecks {
+record ServerChecks(Database database, Server server) {
 
     private static final String LOST_COMMITS = "can lose committed events, also after their delivery";
 
@@ -17,9 +17,6 @@ final class ServerChecks {
 
     /** Shorter timeouts end ordinary statements of the engine on a busy server. */
     private static final long MIN_TIMEOUT_MILLIS = 1_000;
-
-    private final Database database;
-    private final Server server;
 
     /**
      * A value that applies to this session or to another writer.
@@ -36,11 +33,6 @@ final class ServerChecks {
     private record Child(String name, boolean unaudited) {}
 
     private record Identity(boolean hidesTimeline, boolean hidesCluster) {}
-
-    ServerChecks(Database database, Server server) {
-        this.database = database;
-        this.server = server;
-    }
 
     void checkDurability(Report report) throws SQLException {
         Standbys standbys = database.query(

@@ -10,22 +10,12 @@ import java.util.List;
 import java.util.Locale;
 
 /** Checks that vacuum can remove dead rows from the store's tables. */
-final class VacuumChecks {
+record VacuumChecks(Database database, Server server, Limits limits) {
 
     /** A transaction of unknown age is ignored if it ends within this time. */
     private static final Duration OBSERVATION = Duration.ofSeconds(2);
 
     private static final Duration SAMPLE_INTERVAL = Duration.ofMillis(200);
-
-    private final Database database;
-    private final Server server;
-    private final Limits limits;
-
-    VacuumChecks(Database database, Server server, Limits limits) {
-        this.database = database;
-        this.server = server;
-        this.limits = limits;
-    }
 
     /** The age of a hidden transaction is zero. */
     private record Transaction(

@@ -9,14 +9,12 @@ import dev.fanout.internal.store.Layout.Attachment;
 import dev.fanout.internal.store.Limits;
 import dev.fanout.jdbc.internal.MultiResults;
 import dev.fanout.jdbc.internal.NamedStatement;
-import dev.fanout.jdbc.internal.Parameters;
 import dev.fanout.postgres.internal.jdbc.ChannelNames;
 import dev.fanout.postgres.internal.jdbc.EventRowMapper;
 import dev.fanout.postgres.internal.jdbc.PooledConnectionRunner;
 import dev.fanout.postgres.internal.jdbc.SqlFailures;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
 import java.sql.Connection;
-import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -25,51 +23,36 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /** Implements {@link Erasures} with the SQL functions of the schema, and reads who received the erased entities. */
-public final class PostgresErasures implements Erasures {
+public record PostgresErasures(StoreContext storeContext) implements Erasures {
 
     /** A transaction takes no further entity once it has rewritten this many events. */
     private static final int EVENTS_PER_TRANSACTION = 10_000;
 
-    /** The results of begin-engine.sql and commit-durably.sql. */
-    private static final int OPENING_RESULTS = 3;
-
     private static final String LOCK_NOT_AVAILABLE = "55P03";
     private static final String NOT_IN_PREREQUISITE_STATE = "55000";
-
-    private final StoreContext storeContext;
-    private final PooledConnectionRunner connectionRunner;
-
-    public PostgresErasures(StoreContext storeContext) {
-        this.storeContext = storeContext;
-        this.connectionRunner = storeContext.connectionRunner();
-    }
 
     @Override
     public Batch erase(List<EntityRef> entities) {
         storeContext.selfDeadlockGuard().check(null, entities);
         ChannelNames channels = storeContext.channelNames();
+        String[] wakeChannels =
+                IntStream.range(0, Limits.LANES).mapToObj(channels::appended).toArray(String[]::new);
         String what = "erasing " + entities.getFirst();
         return longTransaction(what, connection -> {
-            try (NamedStatement call = prepareDurable(connection, "erasure/erase-entities")) {
-                call.add(storeContext.idleTimeout())
-                        .setTexts("tenants", entities, EntityRef::tenant)
-                        .setTexts("types", entities, EntityRef::type)
-                        .setTexts("ids", entities, EntityRef::id)
-                        .set("event_limit", EVENTS_PER_TRANSACTION)
-                        .set(
-                                "wake_channels",
-                                IntStream.range(0, Limits.LANES)
-                                        .mapToObj(channels::appended)
-                                        .toArray(String[]::new));
-                return call.results()
-                        .skip(OPENING_RESULTS)
-                        .all(row -> new Batch(row.getInt(1), row.getInt(2)))
-                        .getFirst();
+            try {
+                return storeContext.beginDurably(connection, "erasure/erase-entities", call -> {
+                    call.setTexts("tenants", entities, EntityRef::tenant)
+                            .setTexts("types", entities, EntityRef::type)
+                            .setTexts("ids", entities, EntityRef::id)
+                            .set("event_limit", EVENTS_PER_TRANSACTION)
+                            .set("wake_channels", wakeChannels);
+                    return call.query(row -> new Batch(row.getInt(1), row.getInt(2)))
+                            .getFirst();
+                });
             } catch (SQLException e) {
                 if (LOCK_NOT_AVAILABLE.equals(e.getSQLState())) {
                     throw new FanoutException(
@@ -94,7 +77,8 @@ public final class PostgresErasures implements Erasures {
 
     @Override
     public long clearCauses(Duration grace, int limit) {
-        return connectionRunner.transaction("clearing the failure causes of erased events", connection -> {
+        String what = "clearing the failure causes of erased events";
+        return storeContext.connectionRunner().transaction(what, connection -> {
             try (NamedStatement call = storeContext.prepare(
                     connection, "jdbc/begin-engine", "erasure/sweep-erased-timers", "erasure/find-held-entities")) {
                 call.add(storeContext.idleTimeout()).add(EventRowMapper.micros(grace));
@@ -105,7 +89,8 @@ public final class PostgresErasures implements Erasures {
 
     @Override
     public long clearCausesOf(EntityRef entity, Duration grace, int limit) {
-        return connectionRunner.transaction("clearing the failure causes of an erased entity", connection -> {
+        String what = "clearing the failure causes of an erased entity";
+        return storeContext.connectionRunner().transaction(what, connection -> {
             try (NamedStatement call = storeContext.prepare(connection, "jdbc/begin-engine", "erasure/find-entity")) {
                 call.add(storeContext.idleTimeout())
                         .add(entity.tenant())
@@ -131,35 +116,30 @@ public final class PostgresErasures implements Erasures {
 
     @Override
     public void removeEmptyGroups(String tenant) {
-        longTransaction("removing empty rollup groups", connection -> {
-            try (NamedStatement call = prepareDurable(connection, "erasure/remove-empty-groups")) {
-                call.add(storeContext.idleTimeout()).add(tenant);
-                return call.execute();
-            }
-        });
+        longTransaction(
+                "removing empty rollup groups",
+                tx -> storeContext.beginDurably(tx, "erasure/remove-empty-groups", call -> {
+                    call.add(tenant);
+                    return call.execute();
+                }));
     }
 
     @Override
     public long count(String tenant) {
-        return connectionRunner.withLongTimeout("counting a tenant's entities", connection -> {
-            try (NamedStatement call = storeContext.prepare(connection, "erasure/count-tenant-entities")) {
-                call.add(tenant);
-                return call.results().number();
-            }
+        return storeContext.longCall("counting a tenant's entities", "erasure/count-tenant-entities", call -> {
+            call.add(tenant);
+            return call.results().number();
         });
     }
 
     @Override
     public List<EntityRef> entities(String tenant, Optional<EntityRef> after, int limit) {
-        return connectionRunner.autocommit("listing a tenant's entities", connection -> {
-            try (NamedStatement call =
-                    storeContext.prepare(connection, "jdbc/plan-by-index", "erasure/list-tenant-entities")) {
-                call.add(tenant)
-                        .add(after.map(EntityRef::type).orElse(""))
-                        .add(after.map(EntityRef::id).orElse(""))
-                        .add(limit);
-                return call.results().skip(1).all(row -> new EntityRef(tenant, row.getString(1), row.getString(2)));
-            }
+        return storeContext.callByIndex("listing a tenant's entities", "erasure/list-tenant-entities", call -> {
+            call.add(tenant)
+                    .add(after.map(EntityRef::type).orElse(""))
+                    .add(after.map(EntityRef::id).orElse(""))
+                    .add(limit);
+            return call.query(row -> new EntityRef(tenant, row.getString(1), row.getString(2)));
         });
     }
 
@@ -197,19 +177,11 @@ public final class PostgresErasures implements Erasures {
                 row -> new OfQueue(instances(row, 4), instances(row, 5), types(row)));
     }
 
-    private interface Binder {
-        void bind(Parameters to) throws SQLException;
-    }
-
     /** Runs a query whose first column is an entity's number. */
-    private <R> Map<Long, R> byEntity(String name, Binder binder, MultiResults.Reader<R> reader) {
-        return connectionRunner.autocommit("reading erasures", connection -> {
-            String sql = storeContext.statements().chain("jdbc/plan-by-index", name);
-            try (PreparedStatement statement = connection.prepareStatement(sql)) {
-                binder.bind(Parameters.of(statement));
-                return MultiResults.of(statement).skip(1).all(row -> Map.entry(row.getLong(1), reader.of(row))).stream()
-                        .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue));
-            }
+    private <R> Map<Long, R> byEntity(String name, StoreContext.Call<?> binder, MultiResults.Reader<R> reader) {
+        return storeContext.callByIndex("reading erasures", name, call -> {
+            binder.on(call);
+            return call.results().toMap(row -> row.getLong(1), reader);
         });
     }
 
@@ -225,13 +197,9 @@ public final class PostgresErasures implements Erasures {
         return Set.of((Long[]) row.getArray(column).getArray());
     }
 
-    private NamedStatement prepareDurable(Connection connection, String name) throws SQLException {
-        return storeContext.prepare(connection, "jdbc/begin-engine", "jdbc/commit-durably", name);
-    }
-
     /** Runs a transaction that may outlast the engine's network timeout, because it waits for a lock or scans a table. */
     private <R> R longTransaction(String what, PooledConnectionRunner.Step<R, RuntimeException> step) {
-        return connectionRunner.withLongTimeout(what, connection -> {
+        return storeContext.connectionRunner().withLongTimeout(what, connection -> {
             connection.setAutoCommit(false);
             try {
                 R result = step.on(connection);

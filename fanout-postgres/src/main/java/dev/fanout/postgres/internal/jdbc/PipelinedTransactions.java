@@ -3,8 +3,10 @@ package dev.fanout.postgres.internal.jdbc;
 
 import dev.fanout.internal.store.Lease;
 import dev.fanout.internal.store.StaleStateException;
+import dev.fanout.postgres.internal.jdbc.StoreContext.Call;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.List;
 
 /**
  * Runs an engine transaction in one round trip, including BEGIN and COMMIT, usually under a lease. Thread-safe.
@@ -33,11 +35,25 @@ public final class PipelinedTransactions {
         R on(Connection connection, String opening, int openingResults) throws SQLException;
     }
 
-    private final PooledConnectionRunner connectionRunner;
+    private final StoreContext context;
     private volatile boolean explicit;
 
-    public PipelinedTransactions(PooledConnectionRunner connectionRunner) {
-        this.connectionRunner = connectionRunner;
+    public PipelinedTransactions(StoreContext context) {
+        this.context = context;
+    }
+
+    /** Runs statements after the opening one, as {@link StoreContext#engineTransaction} does. */
+    public <R> R call(String what, List<String> names, Call<R> work) {
+        return run(what, pipeline(names, work));
+    }
+
+    public <R> R call(String what, Lease lease, List<String> names, Call<R> work) {
+        return run(what, lease, pipeline(names, work));
+    }
+
+    public <R> Pipeline<R> pipeline(List<String> names, Call<R> work) {
+        return (connection, opening, openingResults) ->
+                context.callInEngine(connection, openingResults, work, StoreContext.prepend(opening, names));
     }
 
     public <R> R run(String what, Lease lease, Pipeline<R> pipeline) {
@@ -49,6 +65,7 @@ public final class PipelinedTransactions {
 
     /** Runs a pipeline that needs no lease. */
     public <R> R run(String what, Pipeline<R> pipeline) {
+        PooledConnectionRunner connectionRunner = context.connectionRunner();
         if (!explicit) {
             try {
                 return connectionRunner.autocommit(what, connection -> implicit(pipeline, connection));

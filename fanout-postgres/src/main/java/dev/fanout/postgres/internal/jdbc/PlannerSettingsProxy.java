@@ -1,16 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.postgres.internal.jdbc;
 
+import static dev.fanout.jdbc.internal.Proxies.forward;
+import static dev.fanout.jdbc.internal.Proxies.newProxy;
+
 import dev.fanout.jdbc.internal.MultiResults;
 import java.lang.reflect.InvocationHandler;
-import java.lang.reflect.InvocationTargetException;
-import java.lang.reflect.Method;
-import java.lang.reflect.Proxy;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.SQLException;
 import java.util.regex.Pattern;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Gives the store's statements their default planner settings, so that no statement triggers JIT because its caller omitted them.
@@ -34,12 +33,13 @@ final class PlannerSettingsProxy {
 
     /** Wraps a connection for the duration of one step. */
     static Connection on(Connection connection) {
-        return proxy(Connection.class, (proxy, method, arguments) -> {
+        InvocationHandler handler = (proxy, method, arguments) -> {
             if (!method.getName().equals("prepareStatement") || !needsDefaults((String) arguments[0])) {
-                return invoke(connection, method, arguments);
+                return forward(connection, method, arguments);
             }
             return hidingFirstResult(connection.prepareStatement(DEFAULTS + arguments[0]));
-        });
+        };
+        return (Connection) newProxy(handler, Connection.class);
     }
 
     private static boolean needsDefaults(String sql) {
@@ -47,7 +47,7 @@ final class PlannerSettingsProxy {
     }
 
     private static PreparedStatement hidingFirstResult(PreparedStatement statement) {
-        return proxy(PreparedStatement.class, (proxy, method, arguments) -> switch (method.getName()) {
+        InvocationHandler handler = (proxy, method, arguments) -> switch (method.getName()) {
             case "execute" -> execute(statement);
             case "executeQuery" -> MultiResults.of(statement).skip(1).rows();
             case "executeUpdate" -> {
@@ -58,26 +58,13 @@ final class PlannerSettingsProxy {
                 execute(statement);
                 yield statement.getLargeUpdateCount();
             }
-            default -> invoke(statement, method, arguments);
-        });
+            default -> forward(statement, method, arguments);
+        };
+        return (PreparedStatement) newProxy(handler, PreparedStatement.class);
     }
 
     private static boolean execute(PreparedStatement statement) throws SQLException {
         statement.execute();
         return statement.getMoreResults();
-    }
-
-    private static <T> T proxy(Class<T> type, InvocationHandler handler) {
-        return type.cast(
-                Proxy.newProxyInstance(PlannerSettingsProxy.class.getClassLoader(), new Class<?>[] {type}, handler));
-    }
-
-    private static @Nullable Object invoke(Object target, Method method, Object @Nullable [] arguments)
-            throws Throwable {
-        try {
-            return method.invoke(target, arguments);
-        } catch (InvocationTargetException e) {
-            throw e.getCause();
-        }
     }
 }

@@ -4,13 +4,11 @@ package dev.fanout.postgres.internal.jdbc;
 import dev.fanout.AppendRefusedException;
 import dev.fanout.EntityRef;
 import dev.fanout.internal.call.FanoutThread;
-import dev.fanout.jdbc.internal.MultiResults;
+import dev.fanout.jdbc.internal.NamedStatement;
 import dev.fanout.jdbc.internal.NoCloseConnectionProxy;
-import dev.fanout.jdbc.internal.Parameters;
 import dev.fanout.jdbc.internal.ThreadTransaction;
 import java.lang.ref.WeakReference;
 import java.sql.Connection;
-import java.sql.PreparedStatement;
 import java.sql.SQLException;
 import java.sql.Savepoint;
 import java.util.BitSet;
@@ -92,13 +90,11 @@ public final class SelfDeadlockGuard {
             }
             // The rollback undoes the planner settings, and keeps a failure from aborting the outer transaction.
             Savepoint before = outer.setSavepoint();
-            try (PreparedStatement query =
-                    outer.prepareStatement(statements.chain("jdbc/plan-by-index", "jdbc/find-locked-entity"))) {
-                Parameters.of(query)
-                        .add(entities.stream().map(EntityRef::tenant).toArray(String[]::new))
+            try (NamedStatement query = statements.prepare(outer, "jdbc/plan-by-index", "jdbc/find-locked-entity")) {
+                query.add(entities.stream().map(EntityRef::tenant).toArray(String[]::new))
                         .add(entities.stream().map(EntityRef::type).toArray(String[]::new))
                         .add(entities.stream().map(EntityRef::id).toArray(String[]::new));
-                List<Integer> found = MultiResults.of(query).skip(1).all(row -> row.getInt(1));
+                List<Integer> found = query.results().skip(1).all(row -> row.getInt(1));
                 return found.isEmpty() ? null : entities.get(found.getFirst() - 1);
             } finally {
                 outer.rollback(before);

@@ -11,6 +11,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.time.OffsetDateTime;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
@@ -103,6 +104,28 @@ public final class StoreContext {
         return connectionRunner.autocommit(what, connection -> call(connection, 1, work, "jdbc/plan-by-index", name));
     }
 
+    /** As {@link #callByIndex}, for several statements in one round trip. */
+    public <R> R callByIndex(String what, List<String> names, Call<R> work) {
+        String[] chain = prepend("jdbc/plan-by-index", names);
+        return connectionRunner.autocommit(what, connection -> call(connection, 1, work, chain));
+    }
+
+    /** As {@link #callByIndex}, for a query of events. {@link SqlFailures#ofReading} reports a result that is too large. */
+    public <R> R readByIndex(String what, String name, Call<R> work) {
+        return connectionRunner.autocommit(what, connection -> {
+            try {
+                return call(connection, 1, work, "jdbc/plan-by-index", name);
+            } catch (SQLException e) {
+                throw SqlFailures.ofReading(what, e);
+            }
+        });
+    }
+
+    /** As {@link #call}, with a one-hour timeout for a statement that scans whole tables. */
+    public <R> R longCall(String what, String name, Call<R> work) {
+        return connectionRunner.withLongTimeout(what, connection -> call(connection, 0, work, name));
+    }
+
     /** As {@link #call}, in a transaction that starts with {@code begin-open.sql}. */
     public <R> R transaction(String what, String name, Call<R> work) {
         return connectionRunner.transaction(what, connection -> call(connection, 1, work, "jdbc/begin-open", name));
@@ -110,11 +133,31 @@ public final class StoreContext {
 
     /** As {@link #call}, in a transaction that starts with {@code begin-engine.sql}. */
     public <R> R engineTransaction(String what, String name, Call<R> work) {
-        Call<R> withTimeout = call -> {
+        return connectionRunner.transaction(what, tx -> callInEngine(tx, 2, work, "jdbc/begin-engine", name));
+    }
+
+    /** As {@link #engineTransaction}, with a synchronous commit. */
+    public <R> R durableTransaction(String what, String name, Call<R> work) {
+        return connectionRunner.transaction(what, tx -> beginDurably(tx, name, work));
+    }
+
+    /** Begins a {@link #durableTransaction} that the caller ends. */
+    public <R> R beginDurably(Connection tx, String name, Call<R> work) throws SQLException {
+        return callInEngine(tx, 3, work, "jdbc/begin-engine", "jdbc/commit-durably", name);
+    }
+
+    /** Runs a chain whose opening statement takes the idle timeout. */
+    <R> R callInEngine(Connection connection, int openingResults, Call<R> work, String... names) throws SQLException {
+        try (NamedStatement call = prepare(connection, names)) {
             call.add(idleTimeout());
-            return work.on(call);
-        };
-        return connectionRunner.transaction(what, tx -> call(tx, 2, withTimeout, "jdbc/begin-engine", name));
+            return work.on(call.skipping(openingResults));
+        }
+    }
+
+    static String[] prepend(String opening, List<String> names) {
+        List<String> chain = new ArrayList<>(names);
+        chain.addFirst(opening);
+        return chain.toArray(String[]::new);
     }
 
     private <R> R call(Connection connection, int openingResults, Call<R> work, String... names) throws SQLException {

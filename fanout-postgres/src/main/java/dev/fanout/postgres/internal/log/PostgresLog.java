@@ -12,14 +12,12 @@ import dev.fanout.jdbc.internal.Parameters;
 import dev.fanout.postgres.internal.jdbc.EventRowMapper;
 import dev.fanout.postgres.internal.jdbc.SqlFailures;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
-import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -30,41 +28,14 @@ public record PostgresLog(StoreContext storeContext) implements Log {
 
     @Override
     public Batch read(StreamPartition partition, long from, int limit, long bytes, Duration delay) {
-        return storeContext
-                .connectionRunner()
-                .autocommit(
-                        "reading the log",
-                        connection -> delay.isZero()
-                                ? readAll(connection, partition, from, limit, bytes)
-                                : readDue(connection, partition, from, limit, bytes, delay));
-    }
-
-    private Batch readAll(Connection connection, StreamPartition partition, long from, int limit, long bytes)
-            throws SQLException {
-        try (NamedStatement call = storeContext.prepare(connection, "jdbc/plan-by-index", "log/read-log")) {
+        boolean delayed = !delay.isZero();
+        return storeContext.readByIndex("reading the log", delayed ? "log/read-due-log" : "log/read-log", call -> {
             bindPosition(call, partition, from).set("limit", limit).set("byte_limit", bytes);
-            try (ResultSet rows = call.results().skip(1).rows()) {
-                return readBatch(rows, false);
+            if (delayed) {
+                call.set("delay_micros", EventRowMapper.micros(delay));
             }
-        } catch (SQLException e) {
-            throw SqlFailures.ofReading("reading the log", e);
-        }
-    }
-
-    private Batch readDue(
-            Connection connection, StreamPartition partition, long from, int limit, long bytes, Duration delay)
-            throws SQLException {
-        try (NamedStatement call = storeContext.prepare(connection, "jdbc/plan-by-index", "log/read-due-log")) {
-            bindPosition(call, partition, from)
-                    .set("delay_micros", EventRowMapper.micros(delay))
-                    .set("limit", limit)
-                    .set("byte_limit", bytes);
-            try (ResultSet rows = call.results().skip(1).rows()) {
-                return readBatch(rows, true);
-            }
-        } catch (SQLException e) {
-            throw SqlFailures.ofReading("reading the log", e);
-        }
+            return readBatch(call.results().rows(), delayed);
+        });
     }
 
     private static Parameters bindPosition(Parameters parameters, StreamPartition partition, long from)
@@ -133,19 +104,10 @@ public record PostgresLog(StoreContext storeContext) implements Log {
 
     @Override
     public Map<Long, Long> erasedUpTo(Map<Long, Long> from) {
-        return storeContext.connectionRunner().autocommit("reading erased versions", connection -> {
-            try (NamedStatement call =
-                    storeContext.prepare(connection, "jdbc/plan-by-index", "log/read-erased-up-to")) {
-                call.add(from.keySet().stream().mapToLong(Long::longValue).toArray())
-                        .add(from.values().stream().mapToLong(Long::longValue).toArray());
-                Map<Long, Long> erased = new HashMap<>();
-                try (ResultSet rows = call.results().skip(1).rows()) {
-                    while (rows.next()) {
-                        erased.put(rows.getLong(1), rows.getLong(2));
-                    }
-                }
-                return erased;
-            }
+        return storeContext.callByIndex("reading erased versions", "log/read-erased-up-to", call -> {
+            call.add(from.keySet().stream().mapToLong(Long::longValue).toArray())
+                    .add(from.values().stream().mapToLong(Long::longValue).toArray());
+            return call.results().toMap(row -> row.getLong(1), row -> row.getLong(2));
         });
     }
 
@@ -232,19 +194,13 @@ public record PostgresLog(StoreContext storeContext) implements Log {
 
     @Override
     public List<Event> readTenant(int stream, String tenant, long after, int limit, long bytes) {
-        return storeContext.connectionRunner().autocommit("reading events of a tenant", connection -> {
-            try (NamedStatement call = storeContext.prepare(connection, "jdbc/plan-by-index", "log/read-tenant-log")) {
-                call.set("stream", stream)
-                        .set("tenant", tenant)
-                        .set("after_seq", after)
-                        .set("limit", limit)
-                        .set("byte_limit", bytes);
-                try (ResultSet rows = call.results().skip(1).rows()) {
-                    return events(rows);
-                }
-            } catch (SQLException e) {
-                throw SqlFailures.ofReading("reading events of a tenant", e);
-            }
+        return storeContext.readByIndex("reading events of a tenant", "log/read-tenant-log", call -> {
+            call.set("stream", stream)
+                    .set("tenant", tenant)
+                    .set("after_seq", after)
+                    .set("limit", limit)
+                    .set("byte_limit", bytes);
+            return events(call.results().rows());
         });
     }
 

@@ -4,13 +4,9 @@ package dev.fanout.postgres.internal.log;
 import dev.fanout.internal.store.Lease;
 import dev.fanout.internal.store.Retention;
 import dev.fanout.internal.store.StreamPartition;
-import dev.fanout.jdbc.internal.NamedStatement;
 import dev.fanout.jdbc.internal.Parameters;
 import dev.fanout.postgres.internal.jdbc.PipelinedTransactions;
-import dev.fanout.postgres.internal.jdbc.PooledConnectionRunner;
-import dev.fanout.postgres.internal.jdbc.Statements;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
-import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -25,15 +21,11 @@ public final class PostgresRetention implements Retention {
     private static final int DELIVERIES_PER_RECORD = 64;
 
     private final StoreContext storeContext;
-    private final PooledConnectionRunner connectionRunner;
-    private final Statements statements;
     private final PipelinedTransactions transactions;
 
     public PostgresRetention(StoreContext storeContext) {
         this.storeContext = storeContext;
-        this.connectionRunner = storeContext.connectionRunner();
-        this.statements = storeContext.statements();
-        this.transactions = new PipelinedTransactions(connectionRunner);
+        this.transactions = new PipelinedTransactions(storeContext);
     }
 
     @Override
@@ -46,25 +38,19 @@ public final class PostgresRetention implements Retention {
 
     @Override
     public Batch remove(Lease lease, StreamPartition partition, long from, Instant before, int limit) {
-        return transactions.run("removing old records", lease, (connection, opening, openingResults) -> {
-            try (NamedStatement call = statements.prepare(
-                    connection,
-                    opening,
-                    "log/await-attaching",
-                    "log/remove-records",
-                    "log/prune-delivered",
-                    "log/assert-lease")) {
-                bind(lease, partition, from, before, limit, call);
-                return batch(call.results().skip(openingResults + 1).rows());
-            }
+        List<String> names =
+                List.of("log/await-attaching", "log/remove-records", "log/prune-delivered", "log/assert-lease");
+        return transactions.call("removing old records", lease, names, call -> {
+            bind(lease, partition, from, before, limit, call);
+            return call.results().skip(1).one(row -> new Batch(row.getLong(1), row.getLong(2)));
         });
     }
 
-    private void bind(Lease lease, StreamPartition partition, long from, Instant before, int limit, Parameters to)
+    private static void bind(
+            Lease lease, StreamPartition partition, long from, Instant before, int limit, Parameters to)
             throws SQLException {
-        to.add(storeContext.idleTimeout())
-                // await-attaching
-                .set("stream", partition.stream())
+        // await-attaching
+        to.set("stream", partition.stream())
                 // remove-records
                 .set("first_partition", partition.partition())
                 .set("end_partition", partition.partition() + 1)
@@ -80,11 +66,6 @@ public final class PostgresRetention implements Retention {
                 .set("limit", limit * DELIVERIES_PER_RECORD)
                 // assert-lease
                 .addLease(lease);
-    }
-
-    private static Batch batch(ResultSet row) throws SQLException {
-        row.next();
-        return new Batch(row.getLong(1), row.getLong(2));
     }
 
     @Override

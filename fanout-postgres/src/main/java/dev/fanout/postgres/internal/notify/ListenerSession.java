@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.postgres.internal.notify;
 
+import dev.fanout.jdbc.internal.NamedStatement;
 import dev.fanout.postgres.internal.jdbc.ChannelNames;
 import dev.fanout.postgres.internal.jdbc.PoolerDetector;
 import dev.fanout.postgres.internal.jdbc.Statements;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
-import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.time.OffsetDateTime;
@@ -73,35 +73,26 @@ final class ListenerSession implements AutoCloseable {
     }
 
     boolean tryLock(int lane) throws SQLException {
-        try (PreparedStatement statement = prepare("notify/try-wake-lock")) {
-            statement.setLong(1, names.wakeLockKey(lane));
-            return queryLong(statement) == 1;
-        }
+        return queryLong("notify/try-wake-lock", names.wakeLockKey(lane)) == 1;
     }
 
     /** Releases a lane's wake lock, and then returns the next transaction id to be assigned. */
     long unlock(int lane) throws SQLException {
-        try (PreparedStatement statement = prepare("notify/release-wake-lock")) {
-            statement.setLong(1, names.wakeLockKey(lane));
-            if (queryLong(statement) != 1) {
-                throw new SQLException(
-                        "the session that took the wake lock of lane " + lane
-                                + " is not the current session: is there a transaction pooler in between?",
-                        "08003");
-            }
+        if (queryLong("notify/release-wake-lock", names.wakeLockKey(lane)) != 1) {
+            throw new SQLException(
+                    "the session that took the wake lock of lane " + lane
+                            + " is not the current session: is there a transaction pooler in between?",
+                    "08003");
         }
         // MUST be a later statement: every append that skipped its NOTIFY needs a lower id. See PostgresNotifications.
-        try (PreparedStatement statement = prepare("notify/read-next-transaction-id")) {
-            return queryLong(statement);
-        }
+        return queryLong("notify/read-next-transaction-id");
     }
 
     /** Returns the backend of this session. */
     StoreContext.Backend backend() throws SQLException {
-        try (PreparedStatement statement = prepare("notify/read-own-backend");
-                ResultSet row = statement.executeQuery()) {
-            row.next();
-            return new StoreContext.Backend(row.getInt(1), row.getObject(2, OffsetDateTime.class));
+        try (NamedStatement call = statements.prepare(connection, "notify/read-own-backend")) {
+            return call.results()
+                    .one(row -> new StoreContext.Backend(row.getInt(1), row.getObject(2, OffsetDateTime.class)));
         }
     }
 
@@ -116,27 +107,19 @@ final class ListenerSession implements AutoCloseable {
     record Holder(int pid, @Nullable Long node, long heartbeat, Duration lease) {}
 
     Optional<Holder> holder(int lane) throws SQLException {
-        try (PreparedStatement statement = prepare("notify/read-wake-holder")) {
-            statement.setLong(1, names.wakeLockKey(lane));
-            try (ResultSet row = statement.executeQuery()) {
-                return row.next()
-                        ? Optional.of(new Holder(
-                                row.getInt(1),
-                                row.getObject(2, Long.class),
-                                row.getLong(3),
-                                Duration.ofMillis(row.getLong(4))))
-                        : Optional.empty();
-            }
-        }
+        return statements
+                .prepare(connection, "notify/read-wake-holder")
+                .add(names.wakeLockKey(lane))
+                .queryFirst(row -> new Holder(
+                        row.getInt(1),
+                        row.getObject(2, Long.class),
+                        row.getLong(3),
+                        Duration.ofMillis(row.getLong(4))));
     }
 
     /** Terminates the holder's session if it still holds the lane's wake lock. */
     void terminate(int lane, Holder holder) throws SQLException {
-        try (PreparedStatement statement = prepare("notify/terminate-wake-holder")) {
-            statement.setLong(1, names.wakeLockKey(lane));
-            statement.setInt(2, holder.pid());
-            queryLong(statement);
-        }
+        queryLong("notify/terminate-wake-holder", names.wakeLockKey(lane), holder.pid());
     }
 
     /**
@@ -147,24 +130,17 @@ final class ListenerSession implements AutoCloseable {
         if (System.nanoTime() - lastResponse < idleTime.toNanos()) {
             return;
         }
-        try (PreparedStatement statement = prepare("notify/count-listening")) {
-            if (queryLong(statement) < channels.size()) {
-                throw new SQLException(
-                        "the session no longer listens: is there a transaction pooler in between?", "08003");
-            }
+        if (queryLong("notify/count-listening") < channels.size()) {
+            throw new SQLException("the session no longer listens: is there a transaction pooler in between?", "08003");
         }
     }
 
-    private PreparedStatement prepare(String name) throws SQLException {
-        return connection.prepareStatement(statements.get(name));
-    }
-
     /** Runs a query that returns one number. Conditions are returned as 1 or 0. */
-    private long queryLong(PreparedStatement statement) throws SQLException {
-        try (ResultSet rows = statement.executeQuery()) {
-            rows.next();
+    private long queryLong(String name, Object... values) throws SQLException {
+        try (NamedStatement call = statements.prepare(connection, name)) {
+            long number = call.addAll(values).results().number();
             lastResponse = System.nanoTime();
-            return rows.getLong(1);
+            return number;
         }
     }
 

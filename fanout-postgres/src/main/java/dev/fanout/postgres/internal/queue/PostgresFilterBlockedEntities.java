@@ -9,13 +9,11 @@ import dev.fanout.internal.store.Parked;
 import dev.fanout.internal.store.Parked.Action;
 import dev.fanout.jdbc.internal.MultiResults;
 import dev.fanout.jdbc.internal.NamedStatement;
-import dev.fanout.jdbc.internal.Parameters;
 import dev.fanout.postgres.internal.cursor.EnqueueStatementCollector;
 import dev.fanout.postgres.internal.cursor.PostgresParked;
 import dev.fanout.postgres.internal.jdbc.EventRowMapper;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
 import java.sql.Connection;
-import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Instant;
@@ -27,11 +25,9 @@ public record PostgresFilterBlockedEntities(StoreContext storeContext) implement
 
     @Override
     public List<Block> of(String queue, int partition) {
-        return storeContext.connectionRunner().autocommit("reading blocked entities", connection -> {
-            try (PreparedStatement statement = prepare(connection, "jdbc/plan-by-index", "queue/read-blocks")) {
-                Parameters.of(statement).add(queue).add(partition);
-                return MultiResults.of(statement).skip(1).all(PostgresFilterBlockedEntities::block);
-            }
+        return storeContext.callByIndex("reading blocked entities", "queue/read-blocks", call -> {
+            call.add(queue).add(partition);
+            return call.query(PostgresFilterBlockedEntities::block);
         });
     }
 
@@ -42,27 +38,23 @@ public record PostgresFilterBlockedEntities(StoreContext storeContext) implement
 
     @Override
     public List<LogRecord> undecided(long instance, long entityNo, long after, int limit, long bytes) {
-        return storeContext.connectionRunner().autocommit("reading undecided events", connection -> {
-            try (NamedStatement call = storeContext.prepare(connection, "jdbc/plan-by-index", "queue/read-undecided")) {
-                call.set("instance", instance)
-                        .set("entity", entityNo)
-                        .set("after_version", after)
-                        .set("limit", limit)
-                        .set("byte_limit", bytes);
-                MultiResults results = call.results().skip(1);
-                EventRowMapper events = new EventRowMapper(results.rows(), storeContext.codec());
-                return results.all(row -> events.record());
-            }
+        return storeContext.callByIndex("reading undecided events", "queue/read-undecided", call -> {
+            call.set("instance", instance)
+                    .set("entity", entityNo)
+                    .set("after_version", after)
+                    .set("limit", limit)
+                    .set("byte_limit", bytes);
+            MultiResults results = call.results();
+            EventRowMapper events = new EventRowMapper(results.rows(), storeContext.codec());
+            return results.all(row -> events.record());
         });
     }
 
     @Override
     public List<ParkedEntity> parked(String queue, String tenant, String id, int limit) {
-        return storeContext.connectionRunner().autocommit("listing parked entities", connection -> {
-            try (PreparedStatement statement = prepare(connection, "queue/list-parked-blocks")) {
-                Parameters.of(statement).add(queue).add(tenant).add(id).add(limit);
-                return MultiResults.of(statement).all(PostgresParked::entity);
-            }
+        return storeContext.call("listing parked entities", "queue/list-parked-blocks", call -> {
+            call.add(queue).add(tenant).add(id).add(limit);
+            return call.query(PostgresParked::entity);
         });
     }
 
@@ -87,9 +79,9 @@ public record PostgresFilterBlockedEntities(StoreContext storeContext) implement
 
     private long unpark(String queue, String tenant, String id, Unparking request) {
         return storeContext.connectionRunner().<Long, RuntimeException>transaction("unparking entities", connection -> {
-            try (PreparedStatement statement = prepare(connection, "jdbc/begin-open", "queue/lock-instance")) {
-                Parameters.of(statement).add(queue).add(tenant).add(id);
-                List<Long> locked = MultiResults.of(statement).skip(1).all(row -> row.getLong(1));
+            try (NamedStatement call = storeContext.prepare(connection, "jdbc/begin-open", "queue/lock-instance")) {
+                call.add(queue).add(tenant).add(id);
+                List<Long> locked = call.results().skip(1).all(row -> row.getLong(1));
                 return locked.isEmpty() ? 0 : unpark(connection, locked.getFirst(), request);
             }
         });
@@ -107,9 +99,5 @@ public record PostgresFilterBlockedEntities(StoreContext storeContext) implement
                     .set("tried_until", PostgresParked.timestamp(request.until()));
             return call.results().number();
         }
-    }
-
-    private PreparedStatement prepare(Connection connection, String... names) throws SQLException {
-        return connection.prepareStatement(storeContext.statements().chain(names));
     }
 }

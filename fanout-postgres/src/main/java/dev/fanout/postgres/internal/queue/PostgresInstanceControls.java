@@ -4,10 +4,8 @@ package dev.fanout.postgres.internal.queue;
 import dev.fanout.Queue.InstanceStatus;
 import dev.fanout.internal.store.Claims;
 import dev.fanout.internal.store.InstanceControls;
-import dev.fanout.jdbc.internal.NamedStatement;
 import dev.fanout.postgres.internal.jdbc.EventRowMapper;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
-import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Instant;
@@ -21,31 +19,25 @@ public record PostgresInstanceControls(StoreContext storeContext) implements Ins
 
     @Override
     public boolean pause(long instance, boolean paused) {
-        return storeContext.connectionRunner().autocommit("pausing or resuming an instance", connection -> {
-            try (NamedStatement call = prepare(connection, "queue/pause-instance")) {
-                call.add(instance).add(paused);
-                return call.results().skip(1).number() > 0;
-            }
+        return storeContext.callByIndex("pausing or resuming an instance", "queue/pause-instance", call -> {
+            call.add(instance).add(paused);
+            return call.results().number() > 0;
         });
     }
 
     @Override
     public Set<Long> paused(List<Long> instances) {
-        return storeContext.connectionRunner().autocommit("finding paused instances", connection -> {
-            try (NamedStatement call = prepare(connection, "queue/read-paused")) {
-                call.add(instances.stream().mapToLong(no -> no).toArray());
-                return Set.copyOf(call.results().skip(1).all(row -> row.getLong(1)));
-            }
+        return storeContext.callByIndex("finding paused instances", "queue/read-paused", call -> {
+            call.add(instances.stream().mapToLong(no -> no).toArray());
+            return Set.copyOf(call.results().all(row -> row.getLong(1)));
         });
     }
 
     @Override
     public long retryNow(long instance) {
-        return storeContext.connectionRunner().autocommit("retrying an instance's items", connection -> {
-            try (NamedStatement call = prepare(connection, "queue/retry-now")) {
-                call.add(instance);
-                return call.results().skip(1).number();
-            }
+        return storeContext.callByIndex("retrying an instance's items", "queue/retry-now", call -> {
+            call.add(instance);
+            return call.results().number();
         });
     }
 
@@ -60,33 +52,25 @@ public record PostgresInstanceControls(StoreContext storeContext) implements Ins
     }
 
     private List<InstanceStatus> read(String queue, String tenant, @Nullable String id, String selection, int limit) {
-        return storeContext.connectionRunner().autocommit("reading the status of instances", connection -> {
-            try (NamedStatement call = prepare(connection, "queue/read-instance-statuses")) {
-                call.set("queue", queue)
-                        .set("tenant", tenant)
-                        .set("id", id)
-                        .set("selection", selection)
-                        .set("deferred", Claims.DEFERRED)
-                        .set("limit", limit);
-                return call.results()
-                        .skip(1)
-                        .all(row -> new InstanceStatus(
-                                row.getString(1),
-                                row.getString(2),
-                                row.getBoolean(3),
-                                row.getLong(4),
-                                row.getString(5),
-                                time(row, 6),
-                                time(row, 7)));
-            }
+        return storeContext.callByIndex("reading the status of instances", "queue/read-instance-statuses", call -> {
+            call.set("queue", queue)
+                    .set("tenant", tenant)
+                    .set("id", id)
+                    .set("selection", selection)
+                    .set("deferred", Claims.DEFERRED)
+                    .set("limit", limit);
+            return call.query(row -> new InstanceStatus(
+                    row.getString(1),
+                    row.getString(2),
+                    row.getBoolean(3),
+                    row.getLong(4),
+                    row.getString(5),
+                    time(row, 6),
+                    time(row, 7)));
         });
     }
 
     private static @Nullable Instant time(ResultSet row, int column) throws SQLException {
         return row.getObject(column) == null ? null : EventRowMapper.instant(row.getLong(column));
-    }
-
-    private NamedStatement prepare(Connection connection, String name) throws SQLException {
-        return storeContext.statements().prepare(connection, "jdbc/plan-by-index", name);
     }
 }

@@ -6,18 +6,10 @@ import dev.fanout.internal.store.Claims;
 import dev.fanout.internal.store.Claims.Claim;
 import dev.fanout.internal.store.Claims.InstanceQueue;
 import dev.fanout.internal.store.ItemRetries;
-import dev.fanout.jdbc.internal.MultiResults;
-import dev.fanout.jdbc.internal.NamedStatement;
-import dev.fanout.jdbc.internal.Parameters;
 import dev.fanout.postgres.internal.jdbc.EventRowMapper;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
-import java.sql.Connection;
-import java.sql.PreparedStatement;
-import java.sql.ResultSet;
-import java.sql.SQLException;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -28,22 +20,14 @@ public record PostgresItemRetries(StoreContext storeContext) implements ItemRetr
 
     @Override
     public Map<Claim, Requeued> requeued(List<Claim> claims) {
-        return storeContext.connectionRunner().autocommit("finding requeued items", connection -> {
-            try (PreparedStatement statement = prepare(connection, "queue/read-requeued")) {
-                Parameters.of(statement)
-                        .add(claims.stream().mapToLong(Claim::instanceNo).toArray())
-                        .add(claims.stream().mapToLong(Claim::no).toArray())
-                        .add(claims.stream().mapToInt(Claim::attempt).toArray());
-                Map<Claim, Requeued> found = new HashMap<>();
-                try (ResultSet rows = MultiResults.of(statement).skip(1).rows()) {
-                    while (rows.next()) {
-                        found.put(
-                                claims.get(rows.getInt(1) - 1),
-                                new Requeued(rows.getInt(2), rows.getInt(3), rows.getBoolean(4)));
-                    }
-                }
-                return found;
-            }
+        return storeContext.callByIndex("finding requeued items", "queue/read-requeued", call -> {
+            call.add(claims.stream().mapToLong(Claim::instanceNo).toArray())
+                    .add(claims.stream().mapToLong(Claim::no).toArray())
+                    .add(claims.stream().mapToInt(Claim::attempt).toArray());
+            return call.results()
+                    .toMap(
+                            row -> claims.get(row.getInt(1) - 1),
+                            row -> new Requeued(row.getInt(2), row.getInt(3), row.getBoolean(4)));
         });
     }
 
@@ -58,102 +42,74 @@ public record PostgresItemRetries(StoreContext storeContext) implements ItemRetr
     }
 
     private int count(String action, String name, Claim claim) {
-        return storeContext.connectionRunner().autocommit(action, connection -> {
-            try (PreparedStatement statement = prepare(connection, name)) {
-                Parameters.of(statement).add(claim.instanceNo()).add(claim.no()).add(claim.attempt());
-                return (int) MultiResults.of(statement).skip(1).number();
-            }
+        return storeContext.callByIndex(action, name, call -> {
+            call.add(claim.instanceNo()).add(claim.no()).add(claim.attempt());
+            return (int) call.results().number();
         });
     }
 
     @Override
     public void retryScheduled(String queue, @Nullable String tenant, @Nullable String id) {
-        storeContext.connectionRunner().autocommit("retrying items early", connection -> {
-            try (NamedStatement call =
-                    storeContext.prepare(connection, "jdbc/plan-by-index", "queue/retry-scheduled")) {
-                call.set("deferred", Claims.DEFERRED)
-                        .set("queue", queue)
-                        .set("tenant", tenant)
-                        .set("id", id);
-                return call.execute();
-            }
+        storeContext.callByIndex("retrying items early", "queue/retry-scheduled", call -> {
+            call.set("deferred", Claims.DEFERRED)
+                    .set("queue", queue)
+                    .set("tenant", tenant)
+                    .set("id", id);
+            return call.execute();
         });
     }
 
     @Override
     public List<Stalled> stalled(int attempts, Duration failingAge, Duration deferredAge) {
-        return storeContext.connectionRunner().autocommit("finding stalled items", connection -> {
-            try (PreparedStatement statement = prepare(connection, "queue/read-stalled")) {
-                Parameters.of(statement)
-                        .add(attempts)
-                        .add(EventRowMapper.micros(deferredAge))
-                        .add(EventRowMapper.micros(failingAge));
-                return MultiResults.of(statement)
-                        .skip(1)
-                        .all(row -> new Stalled(
-                                row.getString(1),
-                                row.getBoolean(2),
-                                row.getLong(3),
-                                row.getString(5),
-                                Duration.of(row.getLong(6), ChronoUnit.MICROS),
-                                row.getString(7),
-                                new EntityRef(row.getString(4), row.getString(8), row.getString(9)),
-                                row.getLong(10)));
-            }
+        return storeContext.callByIndex("finding stalled items", "queue/read-stalled", call -> {
+            call.add(attempts).add(EventRowMapper.micros(deferredAge)).add(EventRowMapper.micros(failingAge));
+            return call.query(row -> new Stalled(
+                    row.getString(1),
+                    row.getBoolean(2),
+                    row.getLong(3),
+                    row.getString(5),
+                    Duration.of(row.getLong(6), ChronoUnit.MICROS),
+                    row.getString(7),
+                    new EntityRef(row.getString(4), row.getString(8), row.getString(9)),
+                    row.getLong(10)));
         });
     }
 
     @Override
     public void markFailing(List<Long> instances, boolean fails) {
-        storeContext.connectionRunner().autocommit("marking failing instances", connection -> {
-            try (PreparedStatement statement = prepare(connection, "queue/mark-failing")) {
-                Parameters.of(statement)
-                        .add(fails)
-                        .add(instances.stream().mapToLong(no -> no).toArray())
-                        .add(Claims.DEFERRED);
-                return statement.execute();
-            }
+        storeContext.callByIndex("marking failing instances", "queue/mark-failing", call -> {
+            call.add(fails)
+                    .add(instances.stream().mapToLong(no -> no).toArray())
+                    .add(Claims.DEFERRED);
+            return call.execute();
         });
     }
 
     @Override
     public List<Failing> failing(String queue) {
-        return storeContext.connectionRunner().autocommit("finding failing instances", connection -> {
-            try (PreparedStatement statement = prepare(connection, "queue/read-failing-instances")) {
-                Parameters.of(statement).add(Claims.DEFERRED).add(queue).add(MAX_FAILING);
-                return MultiResults.of(statement)
-                        .skip(1)
-                        .all(row -> new Failing(
-                                new InstanceQueue(row.getLong(1), row.getString(2), row.getString(3)),
-                                row.getLong(4),
-                                Duration.of(row.getLong(5), ChronoUnit.MICROS),
-                                row.getString(6)));
-            }
+        return storeContext.callByIndex("finding failing instances", "queue/read-failing-instances", call -> {
+            call.add(Claims.DEFERRED).add(queue).add(MAX_FAILING);
+            return call.query(row -> new Failing(
+                    new InstanceQueue(row.getLong(1), row.getString(2), row.getString(3)),
+                    row.getLong(4),
+                    Duration.of(row.getLong(5), ChronoUnit.MICROS),
+                    row.getString(6)));
         });
     }
 
     @Override
     public Set<Long> withManualRetries(List<Long> instances) {
-        return storeContext.connectionRunner().autocommit("finding manual retries", connection -> {
-            try (PreparedStatement statement = prepare(connection, "queue/find-manual-retries")) {
-                Parameters.of(statement)
-                        .add(instances.stream().mapToLong(no -> no).toArray());
-                return Set.copyOf(MultiResults.of(statement).skip(1).all(row -> row.getLong(1)));
-            }
+        return storeContext.callByIndex("finding manual retries", "queue/find-manual-retries", call -> {
+            call.add(instances.stream().mapToLong(no -> no).toArray());
+            return Set.copyOf(call.results().all(row -> row.getLong(1)));
         });
     }
 
     @Override
     public int countActive(String queue, int limit) {
-        return storeContext.connectionRunner().autocommit("counting instances", connection -> {
-            try (PreparedStatement statement = prepare(connection, "queue/count-active-instances")) {
-                Parameters.of(statement).add(queue).add(limit);
-                return (int) MultiResults.of(statement).skip(1).number();
-            }
+        return storeContext.callByIndex("counting instances", "queue/count-active-instances", call -> {
+            call.add(queue).add(limit);
+            return (int) call.results().number();
         });
-    }
-
-    private PreparedStatement prepare(Connection connection, String name) throws SQLException {
-        return connection.prepareStatement(storeContext.statements().chain("jdbc/plan-by-index", name));
     }
 }

@@ -12,15 +12,11 @@ import dev.fanout.RecordsRemovedException;
 import dev.fanout.internal.store.Layout.Attachment;
 import dev.fanout.internal.store.Queues;
 import dev.fanout.internal.store.Repartitioning;
-import dev.fanout.jdbc.internal.MultiResults;
 import dev.fanout.jdbc.internal.NamedStatement;
 import dev.fanout.postgres.internal.jdbc.EventRowMapper;
-import dev.fanout.postgres.internal.jdbc.PooledConnectionRunner;
-import dev.fanout.postgres.internal.jdbc.Statements;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
 import dev.fanout.postgres.internal.topology.InclusionStatements;
 import java.sql.Connection;
-import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Instant;
@@ -42,14 +38,10 @@ import org.jspecify.annotations.Nullable;
 public final class PostgresQueueInstances implements Queues {
 
     private final StoreContext storeContext;
-    private final PooledConnectionRunner connectionRunner;
-    private final Statements statements;
     private final Set<String> checkedQueues = ConcurrentHashMap.newKeySet();
 
     public PostgresQueueInstances(StoreContext storeContext) {
         this.storeContext = storeContext;
-        this.connectionRunner = storeContext.connectionRunner();
-        this.statements = storeContext.statements();
     }
 
     /** A queue whose row is locked, with its attachment. */
@@ -57,17 +49,18 @@ public final class PostgresQueueInstances implements Queues {
 
     private @Nullable LockedQueue lock(Connection connection, String queue) throws SQLException {
         try (NamedStatement call =
-                statements.prepare(connection, "jdbc/begin-open", "queue/add-queue", "queue/lock-queue")) {
+                storeContext.prepare(connection, "jdbc/begin-open", "queue/add-queue", "queue/lock-queue")) {
             call.add(queue).add(queue);
-            try (ResultSet row = call.results().skip(2).rows()) {
-                return row.next() ? new LockedQueue(row.getInt(1), row.getInt(2), row.getInt(3)) : null;
-            }
+            return call.results()
+                    .skip(2)
+                    .first(row -> new LockedQueue(row.getInt(1), row.getInt(2), row.getInt(3)))
+                    .orElse(null);
         }
     }
 
     @Override
     public OptionalInt register(String queue, List<Registration> instances) {
-        return connectionRunner.<OptionalInt, RuntimeException>transaction("registering instances", connection -> {
+        return storeContext.connectionRunner().transaction("registering instances", connection -> {
             LockedQueue lockedQueue = lock(connection, queue);
             if (lockedQueue == null) {
                 return OptionalInt.empty();
@@ -78,7 +71,7 @@ public final class PostgresQueueInstances implements Queues {
             if (added > 0
                     && instances.stream().anyMatch(one -> one.spec().start() instanceof Start.Beginning)
                     && checkedQueues.add(queue)) {
-                new InclusionStatements(statements).warnOfLateLog(connection, queue, true);
+                new InclusionStatements(storeContext.statements()).warnOfLateLog(connection, queue, true);
             }
             return OptionalInt.of(added);
         });
@@ -88,7 +81,7 @@ public final class PostgresQueueInstances implements Queues {
         if (instances.stream().noneMatch(one -> one.spec().start() instanceof Start.Since)) {
             return;
         }
-        try (NamedStatement call = statements.prepare(connection, "queue/read-oldest")) {
+        try (NamedStatement call = storeContext.prepare(connection, "queue/read-oldest")) {
             call.add(stream);
             try (ResultSet row = call.executeQuery()) {
                 row.next();
@@ -106,7 +99,7 @@ public final class PostgresQueueInstances implements Queues {
         if (instances.stream().allMatch(one -> one.spec().start() instanceof Start.Tail)) {
             return;
         }
-        try (NamedStatement call = statements.prepare(connection, "queue/read-passed-sets")) {
+        try (NamedStatement call = storeContext.prepare(connection, "queue/read-passed-sets")) {
             call.add(texts(instances, one -> one.spec().tenant()))
                     .add(texts(instances, one -> one.spec().id()))
                     .add(lockedQueue.queue())
@@ -126,7 +119,7 @@ public final class PostgresQueueInstances implements Queues {
 
     private int register(Connection connection, LockedQueue lockedQueue, List<Registration> instances)
             throws SQLException {
-        try (NamedStatement call = statements.prepare(connection, "queue/register-instances")) {
+        try (NamedStatement call = storeContext.prepare(connection, "queue/register-instances")) {
             call.set("attachment", lockedQueue.attachment())
                     .set("stream", lockedQueue.stream())
                     .setTexts("tenants", instances, one -> one.spec().tenant())
@@ -154,10 +147,8 @@ public final class PostgresQueueInstances implements Queues {
      * Notifies the partition owners. On an idle stream they would not otherwise notice instances that must catch up.
      */
     private void notifyOwners(Connection connection) throws SQLException {
-        try (NamedStatement call = statements.prepare(connection, "cursor/notify-parked-request")) {
-            call.add(storeContext.channelNames(connection).requests());
-            call.execute();
-        }
+        String channel = storeContext.channelNames(connection).requests();
+        storeContext.run(connection, "cursor/notify-parked-request", channel);
     }
 
     private static String[] texts(List<Registration> instances, Function<Registration, @Nullable String> of) {
@@ -174,12 +165,12 @@ public final class PostgresQueueInstances implements Queues {
 
     @Override
     public boolean remove(String queue, String tenant, String id) {
-        return connectionRunner.<Boolean, RuntimeException>transaction("removing an instance", connection -> {
+        return storeContext.connectionRunner().transaction("removing an instance", connection -> {
             LockedQueue lockedQueue = lock(connection, queue);
             if (lockedQueue == null) {
                 return false;
             }
-            try (NamedStatement call = statements.prepare(connection, "queue/remove-instance")) {
+            try (NamedStatement call = storeContext.prepare(connection, "queue/remove-instance")) {
                 call.add(lockedQueue.queue()).add(tenant).add(id);
                 return call.results().any();
             }
@@ -188,11 +179,9 @@ public final class PostgresQueueInstances implements Queues {
 
     @Override
     public List<Instance> list(String queue, String tenant, int limit) {
-        return connectionRunner.autocommit("listing instances", connection -> {
-            try (NamedStatement call = statements.prepare(connection, "queue/list-instances")) {
-                call.add(queue).add(tenant).add(limit);
-                return call.results().all(row -> instance(tenant, row));
-            }
+        return storeContext.call("listing instances", "queue/list-instances", call -> {
+            call.add(queue).add(tenant).add(limit);
+            return call.query(row -> instance(tenant, row));
         });
     }
 
@@ -219,28 +208,23 @@ public final class PostgresQueueInstances implements Queues {
 
     @Override
     public Map<String, Set<String>> functions() {
-        return connectionRunner.autocommit("reading functions of instances", connection -> {
-            String sql = statements.chain("jdbc/plan-by-index", "queue/list-functions");
-            try (PreparedStatement statement = connection.prepareStatement(sql);
-                    ResultSet rows = MultiResults.of(statement).skip(1).rows()) {
-                Map<String, Set<String>> functions = new HashMap<>();
-                while (rows.next()) {
-                    functions
-                            .computeIfAbsent(rows.getString(1), queue -> new HashSet<>())
-                            .add(rows.getString(2));
-                }
-                return functions;
+        return storeContext.callByIndex("reading functions of instances", "queue/list-functions", call -> {
+            Map<String, Set<String>> functions = new HashMap<>();
+            ResultSet rows = call.results().rows();
+            while (rows.next()) {
+                functions
+                        .computeIfAbsent(rows.getString(1), queue -> new HashSet<>())
+                        .add(rows.getString(2));
             }
+            return functions;
         });
     }
 
     @Override
     public List<Subscription> changes(String queue, long since, int limit) {
-        return connectionRunner.autocommit("reading changes of instances", connection -> {
-            try (NamedStatement call = statements.prepare(connection, "jdbc/plan-by-index", "queue/read-changes")) {
-                call.add(queue).add(since).add(limit);
-                return call.results().skip(1).all(PostgresQueueInstances::subscription);
-            }
+        return storeContext.callByIndex("reading changes of instances", "queue/read-changes", call -> {
+            call.add(queue).add(since).add(limit);
+            return call.query(PostgresQueueInstances::subscription);
         });
     }
 
@@ -261,12 +245,9 @@ public final class PostgresQueueInstances implements Queues {
 
     @Override
     public List<Behind> behind(Attachment attachment, int partition) {
-        return connectionRunner.autocommit("reading instances that are behind", connection -> {
-            try (NamedStatement call =
-                    statements.prepare(connection, "jdbc/plan-by-index", "queue/read-lagging-instances")) {
-                call.add(attachment.no()).add(partition);
-                return call.results().skip(1).all(PostgresQueueInstances::behind);
-            }
+        return storeContext.callByIndex("reading instances that are behind", "queue/read-lagging-instances", call -> {
+            call.add(attachment.no()).add(partition);
+            return call.query(PostgresQueueInstances::behind);
         });
     }
 
@@ -282,11 +263,9 @@ public final class PostgresQueueInstances implements Queues {
 
     @Override
     public long horizon(Attachment attachment, int partition) {
-        return connectionRunner.autocommit("reading a queue's horizon", connection -> {
-            try (NamedStatement call = statements.prepare(connection, "queue/read-horizon")) {
-                call.add(attachment.stream()).add(partition).add(EventRowMapper.micros(attachment.delay()));
-                return call.results().number();
-            }
+        return storeContext.call("reading a queue's horizon", "queue/read-horizon", call -> {
+            call.add(attachment.stream()).add(partition).add(EventRowMapper.micros(attachment.delay()));
+            return call.results().number();
         });
     }
 
@@ -302,17 +281,9 @@ public final class PostgresQueueInstances implements Queues {
 
     private Map<Long, Integer> count(String statement, Collection<Long> instances, int atMost) {
         long[] numbers = instances.stream().mapToLong(Long::longValue).toArray();
-        return connectionRunner.autocommit("reading queue depths", connection -> {
-            try (NamedStatement call = statements.prepare(connection, "jdbc/plan-by-index", statement)) {
-                call.add(numbers).add(atMost);
-                try (ResultSet rows = call.results().skip(1).rows()) {
-                    Map<Long, Integer> depths = new HashMap<>();
-                    while (rows.next()) {
-                        depths.put(rows.getLong(1), rows.getInt(2));
-                    }
-                    return depths;
-                }
-            }
+        return storeContext.callByIndex("reading queue depths", statement, call -> {
+            call.add(numbers).add(atMost);
+            return call.results().toMap(row -> row.getLong(1), row -> row.getInt(2));
         });
     }
 }

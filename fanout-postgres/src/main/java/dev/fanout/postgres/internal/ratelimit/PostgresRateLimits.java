@@ -9,9 +9,7 @@ import dev.fanout.internal.store.RateLimitRecords;
 import dev.fanout.jdbc.internal.NamedStatement;
 import dev.fanout.jdbc.internal.Parameters;
 import dev.fanout.postgres.internal.jdbc.PipelinedTransactions;
-import dev.fanout.postgres.internal.jdbc.Statements;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
-import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -26,13 +24,11 @@ import java.util.Optional;
 public final class PostgresRateLimits implements RateLimitRecords {
 
     private final StoreContext storeContext;
-    private final Statements statements;
     private final PipelinedTransactions transactions;
 
     public PostgresRateLimits(StoreContext storeContext) {
         this.storeContext = storeContext;
-        this.statements = storeContext.statements();
-        this.transactions = new PipelinedTransactions(storeContext.connectionRunner());
+        this.transactions = new PipelinedTransactions(storeContext);
     }
 
     @Override
@@ -69,68 +65,48 @@ public final class PostgresRateLimits implements RateLimitRecords {
 
     @Override
     public void put(Target target, Source source, Rate rate) {
-        transactions.run("storing a rate limit", (connection, opening, openingResults) -> {
-            try (NamedStatement call =
-                    statements.prepare(connection, opening, "queue/commit-locally", "ratelimit/put-limit")) {
-                add(add(begin(call), target).set("source", source.name()), rate);
-                return call.execute();
-            }
+        List<String> names = List.of("queue/commit-locally", "ratelimit/put-limit");
+        transactions.call("storing a rate limit", names, call -> {
+            add(add(call, target).set("source", source.name()), rate);
+            return call.execute();
         });
     }
 
     @Override
     public boolean remove(Target target, Source source) {
-        return transactions.run("removing a rate limit", (connection, opening, openingResults) -> {
-            try (NamedStatement call =
-                    statements.prepare(connection, opening, "queue/commit-locally", "ratelimit/remove-limit")) {
-                add(begin(call), target).set("source", source.name());
-                return call.results().skip(openingResults + 1).any();
-            }
+        List<String> names = List.of("queue/commit-locally", "ratelimit/remove-limit");
+        return transactions.call("removing a rate limit", names, call -> {
+            add(call, target).set("source", source.name());
+            return call.results().skip(1).any();
         });
     }
 
     @Override
     public Duration reserve(Target target, Rate rate, int permits, Duration horizon) {
         boolean durable = rate.eventsPerSecond() < 1;
-        return transactions.run("reserving permits", (connection, opening, openingResults) -> {
-            String[] names = durable
-                    ? new String[] {opening, "queue/commit-locally", "ratelimit/reserve-permits"}
-                    : new String[] {opening, "ratelimit/reserve-permits"};
-            try (NamedStatement call = statements.prepare(connection, names)) {
-                Parameters parameters = begin(call)
-                        .set("catch_up_millis", (int) CATCH_UP.toMillis())
-                        .set("throttled_millis", (int) THROTTLED_FOR.toMillis())
-                        .set("horizon_millis", horizon.toMillis());
-                add(add(parameters, target).set("permits", permits), rate);
-                return Duration.of(
-                        call.results().skip(openingResults + (durable ? 1 : 0)).number(), ChronoUnit.MICROS);
-            }
+        List<String> names = durable
+                ? List.of("queue/commit-locally", "ratelimit/reserve-permits")
+                : List.of("ratelimit/reserve-permits");
+        return transactions.call("reserving permits", names, call -> {
+            call.set("catch_up_millis", (int) CATCH_UP.toMillis())
+                    .set("throttled_millis", (int) THROTTLED_FOR.toMillis())
+                    .set("horizon_millis", horizon.toMillis());
+            add(add(call, target).set("permits", permits), rate);
+            return Duration.of(call.results().skip(durable ? 1 : 0).number(), ChronoUnit.MICROS);
         });
     }
 
     @Override
     public void cancel(Target target, Duration age) {
-        transactions.run("cancelling a reservation", (connection, opening, openingResults) -> {
-            try (NamedStatement call = statements.prepare(connection, opening, "ratelimit/cancel-reservation")) {
-                add(begin(call), target).set("min_age_millis", age.toMillis());
-                return call.execute();
-            }
+        transactions.call("cancelling a reservation", List.of("ratelimit/cancel-reservation"), call -> {
+            add(call, target).set("min_age_millis", age.toMillis());
+            return call.execute();
         });
     }
 
     @Override
     public void sweep() {
-        transactions.run("sweeping rate schedules", (connection, opening, openingResults) -> {
-            String sql = statements.chain(opening, "ratelimit/sweep-schedules");
-            try (PreparedStatement statement = connection.prepareStatement(sql)) {
-                begin(Parameters.of(statement));
-                return statement.execute();
-            }
-        });
-    }
-
-    private Parameters begin(Parameters parameters) throws SQLException {
-        return parameters.add(storeContext.idleTimeout());
+        transactions.call("sweeping rate schedules", List.of("ratelimit/sweep-schedules"), NamedStatement::execute);
     }
 
     private static Parameters add(Parameters parameters, Target target) throws SQLException {

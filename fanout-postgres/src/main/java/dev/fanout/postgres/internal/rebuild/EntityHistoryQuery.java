@@ -4,9 +4,7 @@ package dev.fanout.postgres.internal.rebuild;
 import dev.fanout.EntityRef;
 import dev.fanout.Event;
 import dev.fanout.HistoryPage;
-import dev.fanout.jdbc.internal.NamedStatement;
 import dev.fanout.postgres.internal.jdbc.EventRowMapper;
-import dev.fanout.postgres.internal.jdbc.SqlFailures;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -14,32 +12,17 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** Reads an entity's history, one page per statement. */
-final class EntityHistoryQuery {
-
-    private static final String OPERATION = "reading an entity's history";
-
-    private final StoreContext storeContext;
-
-    EntityHistoryQuery(StoreContext storeContext) {
-        this.storeContext = storeContext;
-    }
+record EntityHistoryQuery(StoreContext storeContext) {
 
     HistoryPage read(EntityRef entity, long after, int limit, long bytes) {
-        return storeContext.connectionRunner().autocommit(OPERATION, connection -> {
-            try (NamedStatement call =
-                    storeContext.prepare(connection, "jdbc/plan-by-index", "rebuild/read-entity-history")) {
-                call.set("after_version", after)
-                        .set("limit", limit)
-                        .set("byte_limit", bytes)
-                        .set("tenant", entity.tenant())
-                        .set("type", entity.type())
-                        .set("id", entity.id());
-                try (ResultSet rows = call.results().skip(1).rows()) {
-                    return page(rows);
-                }
-            } catch (SQLException e) {
-                throw SqlFailures.ofReading(OPERATION, e);
-            }
+        return storeContext.readByIndex("reading an entity's history", "rebuild/read-entity-history", call -> {
+            call.set("after_version", after)
+                    .set("limit", limit)
+                    .set("byte_limit", bytes)
+                    .set("tenant", entity.tenant())
+                    .set("type", entity.type())
+                    .set("id", entity.id());
+            return page(call.results().rows());
         });
     }
 

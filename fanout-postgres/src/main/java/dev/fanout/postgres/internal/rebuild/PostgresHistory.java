@@ -7,9 +7,7 @@ import dev.fanout.internal.store.History;
 import dev.fanout.internal.store.Layout.Attachment;
 import dev.fanout.internal.store.LogRecord;
 import dev.fanout.internal.store.StreamPartition;
-import dev.fanout.jdbc.internal.NamedStatement;
 import dev.fanout.postgres.internal.jdbc.EventRowMapper;
-import dev.fanout.postgres.internal.jdbc.SqlFailures;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -39,19 +37,13 @@ public record PostgresHistory(StoreContext context) implements History {
     @Override
     public Page read(List<Long> entities, long after, int stream, int limit, long bytes) {
         long[] numbers = entities.stream().mapToLong(Long::longValue).toArray();
-        return context.connectionRunner().autocommit("reading the history", connection -> {
-            try (NamedStatement call = context.prepare(connection, "jdbc/plan-by-index", "rebuild/read-versions")) {
-                call.set("stream", stream)
-                        .set("entities", numbers)
-                        .set("after_version", after)
-                        .set("limit", limit + 1)
-                        .set("byte_limit", bytes);
-                try (ResultSet rows = call.results().skip(1).rows()) {
-                    return page(rows, limit);
-                }
-            } catch (SQLException e) {
-                throw SqlFailures.ofReading("reading the history", e);
-            }
+        return context.readByIndex("reading the history", "rebuild/read-versions", call -> {
+            call.set("stream", stream)
+                    .set("entities", numbers)
+                    .set("after_version", after)
+                    .set("limit", limit + 1)
+                    .set("byte_limit", bytes);
+            return page(call.results().rows(), limit);
         });
     }
 
@@ -81,23 +73,19 @@ public record PostgresHistory(StoreContext context) implements History {
 
     @Override
     public Optional<Routed> routed(EntityRef entity, int limit) {
-        return context.connectionRunner().autocommit("reading an entity's streams", connection -> {
+        return context.callByIndex("reading an entity's streams", "rebuild/read-entity-streams", call -> {
+            call.set("limit", limit)
+                    .set("tenant", entity.tenant())
+                    .set("type", entity.type())
+                    .set("id", entity.id());
             Map<Integer, Long> versions = new HashMap<>();
             long entityNo = 0;
             long readFrom = 0;
-            try (NamedStatement call =
-                    context.prepare(connection, "jdbc/plan-by-index", "rebuild/read-entity-streams")) {
-                call.set("limit", limit)
-                        .set("tenant", entity.tenant())
-                        .set("type", entity.type())
-                        .set("id", entity.id());
-                try (ResultSet row = call.results().skip(1).rows()) {
-                    while (row.next()) {
-                        entityNo = row.getLong(1);
-                        versions.put(row.getInt(2), row.getLong(3));
-                        readFrom = row.getLong(4);
-                    }
-                }
+            ResultSet row = call.results().rows();
+            while (row.next()) {
+                entityNo = row.getLong(1);
+                versions.put(row.getInt(2), row.getLong(3));
+                readFrom = row.getLong(4);
             }
             return versions.isEmpty() ? Optional.empty() : Optional.of(new Routed(entityNo, versions, readFrom));
         });
@@ -115,20 +103,14 @@ public record PostgresHistory(StoreContext context) implements History {
 
     @Override
     public Ahead ahead(StreamPartition partition, long from, int limit) {
-        return context.connectionRunner().autocommit("reading records ahead of the cursor", connection -> {
+        return context.callByIndex("reading records ahead of the cursor", "rebuild/read-ahead", call -> {
+            call.add(partition.stream()).add(partition.partition()).add(from).add(limit);
             Map<Long, Long> versions = new HashMap<>();
             long next = from;
-            try (NamedStatement call = context.prepare(connection, "jdbc/plan-by-index", "rebuild/read-ahead")) {
-                call.add(partition.stream())
-                        .add(partition.partition())
-                        .add(from)
-                        .add(limit);
-                try (ResultSet row = call.results().skip(1).rows()) {
-                    while (row.next()) {
-                        versions.put(row.getLong(1), row.getLong(2));
-                        next = Math.max(next, row.getLong(3) + 1);
-                    }
-                }
+            ResultSet row = call.results().rows();
+            while (row.next()) {
+                versions.put(row.getLong(1), row.getLong(2));
+                next = Math.max(next, row.getLong(3) + 1);
             }
             return new Ahead(versions, next);
         });
@@ -189,11 +171,9 @@ public record PostgresHistory(StoreContext context) implements History {
 
     @Override
     public boolean lacksAppliedEvents(Attachment child) {
-        return context.connectionRunner().withLongTimeout("comparing gates with the history", connection -> {
-            try (NamedStatement call = context.prepare(connection, "rebuild/lacks-applied-events")) {
-                call.add(child.no());
-                return call.results().isTrue();
-            }
+        return context.longCall("comparing gates with the history", "rebuild/lacks-applied-events", call -> {
+            call.add(child.no());
+            return call.results().isTrue();
         });
     }
 

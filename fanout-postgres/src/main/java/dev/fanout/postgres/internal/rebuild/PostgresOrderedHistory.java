@@ -4,9 +4,7 @@ package dev.fanout.postgres.internal.rebuild;
 import dev.fanout.internal.store.Layout.Rebuilding;
 import dev.fanout.internal.store.LogRecord;
 import dev.fanout.internal.store.OrderedHistory;
-import dev.fanout.jdbc.internal.NamedStatement;
 import dev.fanout.postgres.internal.jdbc.EventRowMapper;
-import dev.fanout.postgres.internal.jdbc.SqlFailures;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -78,13 +76,7 @@ public record PostgresOrderedHistory(StoreContext storeContext) implements Order
     }
 
     private <R> R read(String name, StoreContext.Call<R> reader) {
-        return storeContext.connectionRunner().autocommit("reading the history", connection -> {
-            try (NamedStatement call = storeContext.prepare(connection, "jdbc/plan-by-index", name)) {
-                return reader.on(call.skipping(1));
-            } catch (SQLException e) {
-                throw SqlFailures.ofReading("reading the history", e);
-            }
-        });
+        return storeContext.readByIndex("reading the history", name, reader);
     }
 
     private static List<Long> numbers(ResultSet row, int column) throws SQLException {

@@ -6,9 +6,7 @@ import dev.fanout.internal.store.Lease;
 import dev.fanout.internal.store.Pruning;
 import dev.fanout.jdbc.internal.NamedStatement;
 import dev.fanout.postgres.internal.jdbc.EventRowMapper;
-import dev.fanout.postgres.internal.jdbc.PooledConnectionRunner;
 import dev.fanout.postgres.internal.jdbc.SqlFailures;
-import dev.fanout.postgres.internal.jdbc.Statements;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
 import java.sql.Connection;
 import java.sql.ResultSet;
@@ -21,20 +19,10 @@ import java.util.Map;
 import java.util.Set;
 
 /** Stores history policies and prunes the history, one batch per transaction. */
-public final class PostgresPruning implements Pruning {
+public record PostgresPruning(StoreContext context) implements Pruning {
 
     private static final int CHUNKS_PER_BATCH = 50;
     private static final String LOCK_NOT_AVAILABLE = "55P03";
-
-    private final StoreContext context;
-    private final PooledConnectionRunner runner;
-    private final Statements sql;
-
-    public PostgresPruning(StoreContext context) {
-        this.context = context;
-        this.runner = context.connectionRunner();
-        this.sql = context.statements();
-    }
 
     @Override
     public Map<Integer, HistoryPolicy> policies() {
@@ -76,8 +64,8 @@ public final class PostgresPruning implements Pruning {
 
     @Override
     public boolean summarizeLogs() {
-        return runner.longTransaction("summarizing the logs", connection -> {
-            try (NamedStatement call = sql.prepare(connection, "jdbc/begin-engine", "rebuild/summarize-log")) {
+        return context.connectionRunner().longTransaction("summarizing the logs", connection -> {
+            try (NamedStatement call = context.prepare(connection, "jdbc/begin-engine", "rebuild/summarize-log")) {
                 call.add(context.idleTimeout()).add(CHUNKS_PER_BATCH);
                 return call.results().skip(2).number() == CHUNKS_PER_BATCH;
             }
@@ -103,8 +91,8 @@ public final class PostgresPruning implements Pruning {
 
     @Override
     public Routes routes(long after, int limit) {
-        return runner.longTransaction("reading the routes in the history", connection -> {
-            try (NamedStatement call = sql.prepare(connection, "jdbc/begin-engine", "rebuild/find-routes")) {
+        return context.connectionRunner().longTransaction("reading the routes in the history", connection -> {
+            try (NamedStatement call = context.prepare(connection, "jdbc/begin-engine", "rebuild/find-routes")) {
                 call.add(context.idleTimeout()).set("after_seq", after).set("limit", limit);
                 ResultSet row = call.results().skip(2).rows();
                 Map<List<Integer>, Long> first = new HashMap<>();
@@ -123,8 +111,8 @@ public final class PostgresPruning implements Pruning {
     @Override
     public Batch prune(Lease lease, Rule rule, Instant now, long after, int limit) {
         try {
-            return runner.longTransaction("pruning the history by policy", connection -> {
-                try (NamedStatement call = sql.prepare(
+            return context.connectionRunner().longTransaction("pruning the history by policy", connection -> {
+                try (NamedStatement call = context.prepare(
                         connection,
                         "jdbc/begin-engine",
                         "rebuild/begin-pruning",
@@ -162,7 +150,7 @@ public final class PostgresPruning implements Pruning {
     }
 
     private void deleteEntities(Connection connection, long limit) throws SQLException {
-        sql.run(connection, "rebuild/delete-generated-entities", limit);
+        context.run(connection, "rebuild/delete-generated-entities", limit);
     }
 
     private static Batch batch(ResultSet row) throws SQLException {
@@ -187,22 +175,18 @@ public final class PostgresPruning implements Pruning {
 
     @Override
     public Set<Integer> prunable(Set<Integer> streams, Instant before) {
-        return runner.withLongTimeout("finding prunable history", connection -> {
-            try (NamedStatement call = sql.prepare(connection, "rebuild/find-prunable")) {
-                call.add(streams.stream().mapToInt(Integer::intValue).toArray()).add(EventRowMapper.micros(before));
-                return Set.copyOf(call.query(row -> row.getInt(1)));
-            }
+        return context.longCall("finding prunable history", "rebuild/find-prunable", call -> {
+            call.add(streams.stream().mapToInt(Integer::intValue).toArray()).add(EventRowMapper.micros(before));
+            return Set.copyOf(call.query(row -> row.getInt(1)));
         });
     }
 
     @Override
     public Pruned prune(Instant before, long after, int limit) {
         long moment = EventRowMapper.micros(before);
-        return runner.withLongTimeout("pruning history", connection -> {
-            try (NamedStatement call = sql.prepare(connection, "rebuild/prune-history")) {
-                call.set("after_seq", after).set("cutoff_micros", moment).set("limit", limit);
-                return call.results().one(row -> new Pruned(row.getLong(1), row.getLong(2)));
-            }
+        return context.longCall("pruning history", "rebuild/prune-history", call -> {
+            call.set("after_seq", after).set("cutoff_micros", moment).set("limit", limit);
+            return call.results().one(row -> new Pruned(row.getLong(1), row.getLong(2)));
         });
     }
 

@@ -11,11 +11,8 @@ import dev.fanout.internal.store.Layout.Rebuilding;
 import dev.fanout.internal.store.Lease;
 import dev.fanout.internal.store.OrderedHistory;
 import dev.fanout.internal.store.RebuildRecords;
-import dev.fanout.jdbc.internal.NamedStatement;
 import dev.fanout.postgres.internal.jdbc.EventRowMapper;
 import dev.fanout.postgres.internal.jdbc.PipelinedTransactions;
-import dev.fanout.postgres.internal.jdbc.PooledConnectionRunner;
-import dev.fanout.postgres.internal.jdbc.Statements;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -30,16 +27,12 @@ import java.util.Optional;
 public final class PostgresRebuildRecords implements RebuildRecords {
 
     private final StoreContext storeContext;
-    private final PooledConnectionRunner connectionRunner;
-    private final Statements statements;
     private final PipelinedTransactions transactions;
     private final RebuildTransitions transitions;
 
     public PostgresRebuildRecords(StoreContext storeContext) {
         this.storeContext = storeContext;
-        this.connectionRunner = storeContext.connectionRunner();
-        this.statements = storeContext.statements();
-        this.transactions = new PipelinedTransactions(connectionRunner);
+        this.transactions = new PipelinedTransactions(storeContext);
         this.transitions = new RebuildTransitions(storeContext);
     }
 
@@ -140,31 +133,19 @@ public final class PostgresRebuildRecords implements RebuildRecords {
 
     private boolean transition(Lease lease, Rebuilding rebuild, State from, State to) {
         String channel = storeContext.channelNames().released();
-        return transactions.run("rebuilding " + rebuild.child(), lease, (connection, opening, openingResults) -> {
-            try (NamedStatement call =
-                    statements.prepare(connection, opening, "rebuild/transition-rebuild", "log/assert-lease")) {
-                call.add(storeContext.idleTimeout())
-                        .add(to.name())
-                        .add(rebuild.no())
-                        .add(from.name())
-                        .add(channel)
-                        .addLease(lease);
-                return call.results().skip(openingResults).any();
-            }
+        List<String> names = List.of("rebuild/transition-rebuild", "log/assert-lease");
+        return transactions.call("rebuilding " + rebuild.child(), lease, names, call -> {
+            call.add(to.name()).add(rebuild.no()).add(from.name()).add(channel).addLease(lease);
+            return call.results().any();
         });
     }
 
     @Override
     public void blame(Lease lease, Rebuilding rebuild, String cause) {
-        transactions.run("rebuilding " + rebuild.child(), lease, (connection, opening, openingResults) -> {
-            try (NamedStatement call =
-                    statements.prepare(connection, opening, "rebuild/store-rebuild-failure", "log/assert-lease")) {
-                call.add(storeContext.idleTimeout())
-                        .addCause(Causes.storable(cause))
-                        .add(rebuild.no())
-                        .addLease(lease);
-                return call.execute();
-            }
+        List<String> names = List.of("rebuild/store-rebuild-failure", "log/assert-lease");
+        transactions.call("rebuilding " + rebuild.child(), lease, names, call -> {
+            call.addCause(Causes.storable(cause)).add(rebuild.no()).addLease(lease);
+            return call.execute();
         });
     }
 
@@ -195,27 +176,23 @@ public final class PostgresRebuildRecords implements RebuildRecords {
 
     @Override
     public void move(Lease lease, Rebuilding rebuild, int partition, Cursor behind, Place to) {
-        transactions.run("rebuilding " + rebuild.child(), lease, (connection, opening, openingResults) -> {
-            List<String> names =
-                    new ArrayList<>(to.through() ? List.of(opening, "jdbc/commit-durably") : List.of(opening));
-            names.addAll(List.of("rebuild/assert-cursor", "rebuild/store-backfill-checkpoint", "log/assert-lease"));
-            try (NamedStatement call = statements.prepare(connection, names.toArray(String[]::new))) {
-                call.add(storeContext.idleTimeout())
-                        .add(rebuild.attachment())
-                        .add(partition)
-                        .add(behind.step())
-                        .add(behind.position())
-                        .set("partition", partition)
-                        .set("step", to.step())
-                        .set("entity", to.entity())
-                        .set("version", to.version())
-                        .set("examined", to.examined())
-                        .set("applied", to.applied())
-                        .set("finished", to.through())
-                        .set("rebuild", rebuild.no())
-                        .addLease(lease);
-                return call.execute();
-            }
+        List<String> names = new ArrayList<>(to.through() ? List.of("jdbc/commit-durably") : List.of());
+        names.addAll(List.of("rebuild/assert-cursor", "rebuild/store-backfill-checkpoint", "log/assert-lease"));
+        transactions.call("rebuilding " + rebuild.child(), lease, names, call -> {
+            call.add(rebuild.attachment())
+                    .add(partition)
+                    .add(behind.step())
+                    .add(behind.position())
+                    .set("partition", partition)
+                    .set("step", to.step())
+                    .set("entity", to.entity())
+                    .set("version", to.version())
+                    .set("examined", to.examined())
+                    .set("applied", to.applied())
+                    .set("finished", to.through())
+                    .set("rebuild", rebuild.no())
+                    .addLease(lease);
+            return call.execute();
         });
     }
 }

@@ -6,8 +6,6 @@ import dev.fanout.internal.store.Causes;
 import dev.fanout.internal.store.RebuildRecords.Order;
 import dev.fanout.internal.store.RebuildRequests;
 import dev.fanout.jdbc.internal.NamedStatement;
-import dev.fanout.postgres.internal.jdbc.PooledConnectionRunner;
-import dev.fanout.postgres.internal.jdbc.Statements;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -24,23 +22,19 @@ import java.util.stream.Collectors;
 public final class PostgresRebuildRequests implements RebuildRequests {
 
     private final StoreContext storeContext;
-    private final PooledConnectionRunner connectionRunner;
-    private final Statements statements;
     private final RebuildTransitions transitions;
 
     public PostgresRebuildRequests(StoreContext storeContext) {
         this.storeContext = storeContext;
-        this.connectionRunner = storeContext.connectionRunner();
-        this.statements = storeContext.statements();
         this.transitions = new RebuildTransitions(storeContext);
     }
 
     @Override
     public void submit(Request request, Duration timeout) {
         String channel = storeContext.channelNames().released();
-        connectionRunner.transaction("requesting a rebuild", connection -> {
-            statements.run(connection, "jdbc/begin-open");
-            try (NamedStatement call = statements.prepare(connection, "rebuild/submit-rebuild-request")) {
+        storeContext.connectionRunner().transaction("requesting a rebuild", connection -> {
+            storeContext.run(connection, "jdbc/begin-open");
+            try (NamedStatement call = storeContext.prepare(connection, "rebuild/submit-rebuild-request")) {
                 call.set("id", request.id().toString())
                         .set("child", request.child())
                         .setTexts("options", request.options(), Option::name)
@@ -73,9 +67,9 @@ public final class PostgresRebuildRequests implements RebuildRequests {
 
     @Override
     public void refuse(UUID id, String reason) {
-        connectionRunner.transaction("closing a rebuild request", connection -> {
-            statements.run(connection, "jdbc/begin-open");
-            try (NamedStatement call = statements.prepare(connection, "rebuild/refuse-rebuild-request")) {
+        storeContext.connectionRunner().transaction("closing a rebuild request", connection -> {
+            storeContext.run(connection, "jdbc/begin-open");
+            try (NamedStatement call = storeContext.prepare(connection, "rebuild/refuse-rebuild-request")) {
                 call.addCause(Causes.storable(reason)).add(id.toString());
                 return call.execute();
             }

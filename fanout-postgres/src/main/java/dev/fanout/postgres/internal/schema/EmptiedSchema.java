@@ -8,7 +8,6 @@ import dev.fanout.internal.problem.RemedyText;
 import dev.fanout.internal.store.Declaration;
 import dev.fanout.internal.store.EmptiedSchemas;
 import dev.fanout.internal.store.Layout;
-import dev.fanout.jdbc.internal.MultiResults;
 import dev.fanout.jdbc.internal.NamedStatement;
 import dev.fanout.postgres.SqlFailedException;
 import dev.fanout.postgres.internal.jdbc.CopyGuard;
@@ -18,7 +17,6 @@ import dev.fanout.postgres.internal.jdbc.SqlFailures;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
 import dev.fanout.postgres.internal.topology.LayoutRegistry;
 import java.sql.Connection;
-import java.sql.PreparedStatement;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
@@ -89,8 +87,7 @@ public final class EmptiedSchema implements EmptiedSchemas {
     }
 
     private String identify(String statement) {
-        return context.connectionRunner()
-                .autocommit("identifying the database", connection -> checks.column(connection, statement))
+        return context.call("identifying the database", statement, call -> call.query(row -> row.getString(1)))
                 .getFirst();
     }
 
@@ -187,9 +184,8 @@ public final class EmptiedSchema implements EmptiedSchemas {
         }
         boolean outsideTest = !Boolean.getBoolean(CopyGuard.TEST_PROPERTY);
         boolean first;
-        try (PreparedStatement begin = prepared(connection, "schema/begin-after-emptying")) {
-            begin.setInt(1, context.highestIncarnation().get());
-            begin.setBoolean(2, outsideTest);
+        try (NamedStatement begin = context.prepare(connection, "schema/begin-after-emptying")) {
+            begin.add(context.highestIncarnation().get()).add(outsideTest);
             first = begin.executeUpdate() > 0;
         }
         if (first && outsideTest) {
@@ -199,9 +195,7 @@ public final class EmptiedSchema implements EmptiedSchemas {
             restore(connection, stream);
         }
         Layout layout = new LayoutRegistry(context.statements()).register(connection, declaration);
-        try (PreparedStatement mark = prepared(connection, "schema/mark-self-gated")) {
-            mark.executeUpdate();
-        }
+        context.run(connection, "schema/mark-self-gated");
         return layout;
     }
 
@@ -266,24 +260,18 @@ public final class EmptiedSchema implements EmptiedSchemas {
     }
 
     private State read(Connection connection) throws SQLException {
-        try (PreparedStatement query = prepared(connection, "schema/find-emptied")) {
-            return MultiResults.of(query)
-                    .all(row -> new State(
-                            List.of((String[]) row.getArray(1).getArray()),
-                            row.getString(2),
-                            row.getInt(3),
-                            row.getBoolean(4)))
-                    .getFirst();
-        }
+        return context.prepare(connection, "schema/find-emptied")
+                .query(row -> new State(
+                        List.of((String[]) row.getArray(1).getArray()),
+                        row.getString(2),
+                        row.getInt(3),
+                        row.getBoolean(4)))
+                .getFirst();
     }
 
     private void lock(Connection connection) throws SQLException {
         try (Statement statement = connection.createStatement()) {
             statement.execute(context.statements().chain("jdbc/begin-open", "schema/lock-schema"));
         }
-    }
-
-    private PreparedStatement prepared(Connection connection, String name) throws SQLException {
-        return connection.prepareStatement(context.statements().get(name));
     }
 }

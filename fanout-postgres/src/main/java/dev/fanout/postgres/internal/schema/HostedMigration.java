@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.postgres.internal.schema;
 
+import static dev.fanout.jdbc.internal.Proxies.forward;
+import static dev.fanout.jdbc.internal.Proxies.newProxy;
+
 import dev.fanout.Codec;
 import dev.fanout.Settings;
 import dev.fanout.StartRefusedException;
@@ -13,8 +16,6 @@ import dev.fanout.postgres.internal.jdbc.DirectConnections;
 import dev.fanout.postgres.internal.jdbc.SchemaName;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
 import java.lang.reflect.InvocationHandler;
-import java.lang.reflect.InvocationTargetException;
-import java.lang.reflect.Proxy;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
@@ -146,22 +147,14 @@ public final class HostedMigration implements AutoCloseable {
 
     /** Returns a data source that always returns the connection, and never closes it. */
     private static DataSource lend(Connection connection) {
-        Connection unclosable = proxy(Connection.class, (proxy, method, arguments) -> {
-            try {
-                return method.getName().equals("close") ? null : method.invoke(connection, arguments);
-            } catch (InvocationTargetException e) {
-                throw e.getTargetException();
-            }
-        });
-        return proxy(DataSource.class, (proxy, method, arguments) -> switch (method.getName()) {
+        InvocationHandler ignoreClose = (_, method, arguments) ->
+                method.getName().equals("close") ? null : forward(connection, method, arguments);
+        Object unclosable = newProxy(ignoreClose, Connection.class);
+        InvocationHandler source = (_, method, _) -> switch (method.getName()) {
             case "getConnection" -> unclosable;
             case "isWrapperFor" -> false;
             default -> throw new UnsupportedOperationException(method.getName());
-        });
-    }
-
-    private static <T> T proxy(Class<T> type, InvocationHandler handler) {
-        return type.cast(
-                Proxy.newProxyInstance(HostedMigration.class.getClassLoader(), new Class<?>[] {type}, handler));
+        };
+        return (DataSource) newProxy(source, DataSource.class);
     }
 }

@@ -10,13 +10,10 @@ import dev.fanout.postgres.internal.jdbc.SqlFailures;
 import dev.fanout.postgres.internal.jdbc.Statements;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
 import java.sql.Connection;
-import java.sql.PreparedStatement;
-import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.SQLWarning;
 import java.sql.Statement;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
@@ -36,7 +33,7 @@ import org.slf4j.LoggerFactory;
  * <p>A release starts if it knows every migration whose history row has a version. Later rows are written without one, and
  * a migration that ends the support for a release fills it in.
  */
-final class Migrations {
+record Migrations(StoreContext storeContext, MigrationMode mode) {
 
     static final String HISTORY = "flyway_schema_history";
 
@@ -56,14 +53,6 @@ final class Migrations {
     private static final String OWN_SCHEMA =
             ": fanout needs a schema of its own. Remove the call of schema(..) to use the default, fanout, or name a schema"
                     + " that is empty or does not exist yet";
-
-    private final StoreContext storeContext;
-    private final MigrationMode mode;
-
-    Migrations(StoreContext storeContext, MigrationMode mode) {
-        this.storeContext = storeContext;
-        this.mode = mode;
-    }
 
     private record AppliedMigration(String version, String script, int checksum, boolean success, boolean required) {}
 
@@ -121,11 +110,9 @@ final class Migrations {
     }
 
     private void refuseForeignObjects() {
-        List<String> found = storeContext
-                .connectionRunner()
-                .autocommit(
-                        "checking that schema " + schema() + " is empty",
-                        connection -> new SchemaChecks(storeContext).column(connection, "schema/foreign-objects"));
+        String what = "checking that schema " + schema() + " is empty";
+        List<String> found =
+                storeContext.call(what, "schema/foreign-objects", call -> call.query(row -> row.getString(1)));
         if (!found.isEmpty()) {
             throw new StartRefusedException("schema " + schema() + " already holds other objects, such as "
                     + String.join(", ", found) + OWN_SCHEMA);
@@ -176,16 +163,10 @@ final class Migrations {
     }
 
     private List<AppliedMigration> readHistory(Connection connection) throws SQLException {
-        List<AppliedMigration> applied = new ArrayList<>();
-        try (PreparedStatement read =
-                        connection.prepareStatement(storeContext.statements().get("schema/read-history"));
-                ResultSet row = read.executeQuery()) {
-            while (row.next()) {
-                applied.add(new AppliedMigration(
+        return storeContext
+                .prepare(connection, "schema/read-history")
+                .query(row -> new AppliedMigration(
                         row.getString(1), row.getString(2), row.getInt(3), row.getBoolean(4), row.getBoolean(5)));
-            }
-        }
-        return applied;
     }
 
     /** Repeats the upgrade while other sessions hold its locks. The SQL pauses between attempts. */

@@ -6,24 +6,15 @@ import dev.fanout.postgres.internal.jdbc.MissingPrivilegeErrors;
 import dev.fanout.postgres.internal.jdbc.ServerInfo;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
 import java.sql.Connection;
-import java.sql.PreparedStatement;
-import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.util.ArrayList;
 import java.util.List;
 
 /** Checks privileges and sequence settings at startup, because errors in either would only surface later. */
-final class SchemaChecks {
-
-    private final StoreContext storeContext;
-
-    SchemaChecks(StoreContext storeContext) {
-        this.storeContext = storeContext;
-    }
+record SchemaChecks(StoreContext storeContext) {
 
     void check(ServerInfo serverInfo) {
         storeContext.connectionRunner().autocommit("checking the schema", connection -> {
-            checkPrivileges(connection, serverInfo);
+            refuseIfAny(column(connection, "schema/missing-rights"), serverInfo);
             checkSequences(connection);
             return true;
         });
@@ -34,10 +25,6 @@ final class SchemaChecks {
             refuseIfAny(column(connection, "schema/missing-runner-rights"), serverInfo);
             return true;
         });
-    }
-
-    private void checkPrivileges(Connection connection, ServerInfo serverInfo) throws SQLException {
-        refuseIfAny(column(connection, "schema/missing-rights"), serverInfo);
     }
 
     private void refuseIfAny(List<String> missing, ServerInfo serverInfo) {
@@ -62,14 +49,6 @@ final class SchemaChecks {
     }
 
     List<String> column(Connection connection, String statement) throws SQLException {
-        List<String> values = new ArrayList<>();
-        try (PreparedStatement query =
-                        connection.prepareStatement(storeContext.statements().get(statement));
-                ResultSet row = query.executeQuery()) {
-            while (row.next()) {
-                values.add(row.getString(1));
-            }
-        }
-        return values;
+        return storeContext.prepare(connection, statement).query(row -> row.getString(1));
     }
 }

@@ -31,7 +31,8 @@ class NamedParametersTest {
 
     private static final Pattern INCLUDE = Pattern.compile("\\$\\{(?:include|option):([a-z/-]+) ?([^}]*)}");
     private static final Pattern LITERAL = Pattern.compile("\"([a-z][a-z_/-]*)\"");
-    private static final Pattern SET = Pattern.compile("\\.set(?:Causes?|Stream|Texts|Longs|Ints)?\\(\\s*\"(\\w+)\"");
+    private static final Pattern SET =
+            Pattern.compile("\\.set(?:Causes?|Stream|Texts|Longs|Ints|Flags)?\\(\\s*\"(\\w+)\"");
 
     /** Classes that bind parameters for the statements of other classes. */
     private static final Map<String, String> BINDERS = Map.of(
