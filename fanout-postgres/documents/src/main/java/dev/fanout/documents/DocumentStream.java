@@ -11,7 +11,6 @@ import dev.fanout.documents.internal.refresh.RefreshConditions;
 import dev.fanout.documents.internal.runtime.OpenDefinition;
 import dev.fanout.documents.internal.runtime.RefreshQueue;
 import dev.fanout.documents.internal.sql.Failures;
-import dev.fanout.documents.internal.sql.Sql;
 import java.sql.Connection;
 import java.time.Duration;
 import java.util.Collection;
@@ -119,24 +118,20 @@ public final class DocumentStream {
      * @throws StoreUnavailableException if the database is unreachable
      */
     public State state() {
-        return context
-                .call(tx -> Sql.query(
-                        tx,
-                        context.sql().get("read-status"),
-                        row -> new State(
-                                row.getLong(1),
-                                row.getLong(2),
-                                Duration.ofMillis(row.getLong(3)),
-                                row.getBoolean(4),
-                                row.getLong(5),
-                                row.getLong(6),
-                                row.getLong(7),
-                                row.getLong(8),
-                                row.getLong(9)),
-                        name()))
-                .stream()
-                .findFirst()
-                .orElse(new State(0, 0, Duration.ZERO, false, 0, 0, 0, 0, 0));
+        List<State> states = context.rows(
+                "read-status",
+                row -> new State(
+                        row.getLong(1),
+                        row.getLong(2),
+                        Duration.ofMillis(row.getLong(3)),
+                        row.getBoolean(4),
+                        row.getLong(5),
+                        row.getLong(6),
+                        row.getLong(7),
+                        row.getLong(8),
+                        row.getLong(9)),
+                name());
+        return states.isEmpty() ? new State(0, 0, Duration.ZERO, false, 0, 0, 0, 0, 0) : states.getFirst();
     }
 
     /**
@@ -171,12 +166,7 @@ public final class DocumentStream {
             throw new IllegalArgumentException("limit " + limit + "; use at least 1");
         }
         Map<String, String> failures = new LinkedHashMap<>();
-        context.call(tx -> Sql.query(
-                        tx,
-                        context.sql().get("read-failures"),
-                        row -> Map.entry(row.getString(1), row.getString(2)),
-                        name(),
-                        limit))
+        context.rows("read-failures", row -> Map.entry(row.getString(1), row.getString(2)), name(), limit)
                 .forEach(failure -> failures.put(failure.getKey(), failure.getValue()));
         return Collections.unmodifiableMap(failures);
     }
@@ -238,8 +228,7 @@ public final class DocumentStream {
      * @return the number of deletions that were held
      */
     public long confirmDeletions() {
-        return context.call(tx -> Sql.query(tx, context.sql().get("confirm-deletions"), row -> row.getLong(1), name()))
-                .getFirst();
+        return context.rows("confirm-deletions", row -> row.getLong(1), name()).getFirst();
     }
 
     /**
@@ -283,11 +272,7 @@ public final class DocumentStream {
 
     private Optional<Long> readSweep(int column) {
         return context
-                .call(tx -> Sql.query(
-                        tx,
-                        context.sql().get("sweep/read-results"),
-                        row -> Optional.ofNullable(row.getObject(column, Long.class)),
-                        name()))
+                .rows("sweep/read-results", row -> Optional.ofNullable(row.getObject(column, Long.class)), name())
                 .stream()
                 .flatMap(Optional::stream)
                 .findFirst();

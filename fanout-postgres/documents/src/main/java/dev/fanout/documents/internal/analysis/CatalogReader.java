@@ -10,6 +10,7 @@ import dev.fanout.documents.internal.sql.Column;
 import dev.fanout.documents.internal.sql.DriverModes;
 import dev.fanout.documents.internal.sql.Keys;
 import dev.fanout.documents.internal.sql.Sql;
+import dev.fanout.jdbc.internal.MultiResults;
 import dev.fanout.jdbc.internal.QueryText;
 import dev.fanout.jdbc.internal.Quoting;
 import java.sql.Connection;
@@ -30,7 +31,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /** Reads what the database knows about tables and queries. Needs a transaction, and leaves it unchanged. */
-public final class CatalogReader {
+public record CatalogReader(Sql sql, Connection tx) {
 
     /** A table or view. {@code kind} is its {@code relkind}. */
     public record Relation(long oid, String schema, String name, String kind, boolean byRow) {
@@ -65,14 +66,6 @@ public final class CatalogReader {
 
     private static final String TEMPORARY_VIEW = "pg_temp.fanout_documents";
 
-    private final Sql sql;
-    private final Connection tx;
-
-    public CatalogReader(Sql sql, Connection tx) {
-        this.sql = sql;
-        this.tx = tx;
-    }
-
     public Optional<Relation> relation(String name) throws SQLException {
         // PostgreSQL 15 fails on a name that is not valid SQL, such as one with a space.
         String parsed = name.matches("(\"([^\"]|\"\")+\"|[^\\s\".]+)(\\.(\"([^\"]|\"\")+\"|[^\\s\".]+))?")
@@ -86,24 +79,15 @@ public final class CatalogReader {
     }
 
     private Optional<Relation> findRelation(String statement, Object... arguments) throws SQLException {
-        return Sql.query(
-                        tx,
-                        sql.get(statement),
-                        row -> new Relation(
-                                row.getLong(1),
-                                row.getString(2),
-                                row.getString(3),
-                                row.getString(4),
-                                row.getBoolean(5)),
-                        arguments)
-                .stream()
-                .findFirst();
+        MultiResults.Reader<Relation> mapper = row ->
+                new Relation(row.getLong(1), row.getString(2), row.getString(3), row.getString(4), row.getBoolean(5));
+        return sql.rows(tx, statement, mapper, arguments).stream().findFirst();
     }
 
     public List<Column> columns(Relation relation) throws SQLException {
-        return Sql.query(
+        return sql.rows(
                 tx,
-                sql.get("read-columns"),
+                "read-columns",
                 row -> new Column(row.getString(1), row.getString(2), row.getString(3)),
                 relation.oid());
     }
@@ -183,9 +167,9 @@ public final class CatalogReader {
     }
 
     public List<Read> reads(Relation view) throws SQLException {
-        return Sql.query(
+        return sql.rows(
                 tx,
-                sql.get("read-dependencies"),
+                "read-dependencies",
                 row -> new Read(
                         row.getLong(1),
                         row.getString(2),
@@ -206,11 +190,11 @@ public final class CatalogReader {
 
     /** Returns the parsed query of a view, or nothing for another kind of relation. */
     List<QueryTree> tree(String oid) throws SQLException {
-        return Sql.query(tx, sql.get("read-tree"), row -> QueryTree.parse(row.getString(1)), oid);
+        return sql.rows(tx, "read-tree", row -> QueryTree.parse(row.getString(1)), oid);
     }
 
     public Set<String> equalityOperators() throws SQLException {
-        return Set.copyOf(Sql.texts(tx, sql.get("list-equality-operators")));
+        return Set.copyOf(sql.column(tx, "list-equality-operators"));
     }
 
     /** Returns the tables that a query reads completely, even when the planner is told to prefer any index. */
@@ -220,9 +204,9 @@ public final class CatalogReader {
         String plan = Sql.texts(tx, "explain (format json) " + uncached(query), emptyArrays(parameters))
                 .getFirst();
         tx.rollback(before);
-        List<String> tables = new ArrayList<>(Sql.texts(tx, sql.get("find-scans"), plan));
+        List<String> tables = new ArrayList<>(sql.column(tx, "find-scans", plan));
         if (!tables.isEmpty()) {
-            tables.removeAll(Sql.texts(tx, sql.get("find-unselective-joins"), plan));
+            tables.removeAll(sql.column(tx, "find-unselective-joins", plan));
         }
         return tables;
     }
@@ -240,11 +224,8 @@ public final class CatalogReader {
     }
 
     List<CatalogScope.Address> usedObjects(Relation view) throws SQLException {
-        return Sql.query(
-                tx,
-                sql.get("read-used-objects"),
-                row -> new CatalogScope.Address(row.getLong(1), row.getLong(2)),
-                view.oid());
+        return sql.rows(
+                tx, "read-used-objects", row -> new CatalogScope.Address(row.getLong(1), row.getLong(2)), view.oid());
     }
 
     CatalogScope.Snapshot snapshot(CatalogScope scope) throws SQLException {

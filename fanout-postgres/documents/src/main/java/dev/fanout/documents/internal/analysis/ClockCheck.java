@@ -37,13 +37,12 @@ public record ClockCheck(boolean readsClock, boolean isVolatile) {
         reads.stream().filter(CatalogReader.Read::isRelation).forEach(read -> relations.add(read.oid()));
         StringBuilder text = new StringBuilder(Objects.toString(definition.query, ""));
         reads.forEach(read -> text.append(read.body()));
-        return Sql.query(
-                        tx,
-                        sql.get("find-clock-reads"),
-                        row -> new ClockCheck(row.getBoolean(1), row.getBoolean(2)),
-                        relations,
-                        text.toString())
-                .getFirst();
+        return sql.row(
+                tx,
+                "find-clock-reads",
+                row -> new ClockCheck(row.getBoolean(1), row.getBoolean(2)),
+                relations,
+                text.toString());
     }
 
     List<Status.Problem> addWarning(Definition definition, List<Status.Problem> others) {

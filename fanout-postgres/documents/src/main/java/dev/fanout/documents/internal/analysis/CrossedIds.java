@@ -66,9 +66,9 @@ record CrossedIds(Sql sql, Connection tx, Relation view, List<Column> id) {
             QueryTree target = trees.getFirst().nodes("targetList").get(column - 1);
             return origin(part, Long.parseLong(target.text("resorigtbl")), target.number("resorigcol"));
         }
-        return Sql.query(
+        return sql.rows(
                 tx,
-                sql.get("read-column-origin"),
+                "read-column-origin",
                 row -> new Origin(part, relation, row.getString(1), row.getString(2), row.getLong(3)),
                 relation,
                 column);

@@ -107,8 +107,7 @@ public final class DefinitionAnalyzer {
     }
 
     private AnalyzedDefinition plan(DocumentQuery source, Relation view) throws SQLException {
-        version = Sql.query(tx, sql.get("derive/read-server"), row -> row.getInt(1))
-                .getFirst();
+        version = sql.row(tx, "derive/read-server", row -> row.getInt(1));
         requireIndependent(view, source);
         List<Read> queryReads = reads(view);
         boolean derives = definition.loader == null && definition.usesTriggers();
@@ -169,7 +168,7 @@ public final class DefinitionAnalyzer {
     private void findReadingFunctions(Relation view, List<Read> reads) throws SQLException {
         List<Long> views = new ArrayList<>(List.of(view.oid()));
         reads.stream().filter(Read::isRelation).forEach(read -> views.add(read.oid()));
-        readingFunctions.addAll(Sql.texts(tx, sql.get("find-hidden-reads"), views));
+        readingFunctions.addAll(sql.column(tx, "find-hidden-reads", views));
         reads.stream()
                 .filter(read -> read.kind().equals("function"))
                 .forEach(read -> readingFunctions.add(read.name()));
@@ -508,9 +507,8 @@ public final class DefinitionAnalyzer {
             return Optional.empty();
         }
         boolean loads = definition.loader != null;
-        List<String> tables = loads
-                ? Sql.texts(tx, sql.get("find-row-security"), scope.columns().keySet())
-                : filteredTables(reads);
+        List<String> tables =
+                loads ? sql.column(tx, "find-row-security", scope.columns().keySet()) : filteredTables(reads);
         return tables.isEmpty()
                 ? Optional.empty()
                 : Optional.of(warning(

@@ -48,10 +48,6 @@ public record DocumentQuery(
 
     /** Returns the id's columns, qualified with the alias {@code d}. */
     public List<String> columns() {
-        return id.stream().map(DocumentQuery::qualified).toList();
-    }
-
-    private static String qualified(Column column) {
-        return "d." + Sql.quote(column.name());
+        return id.stream().map(column -> "d." + Sql.quote(column.name())).toList();
     }
 }

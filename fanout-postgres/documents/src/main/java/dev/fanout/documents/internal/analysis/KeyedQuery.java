@@ -95,7 +95,7 @@ public record KeyedQuery(String from, @Nullable String view, String text) {
     }
 
     private static @Nullable String read(String view, Sql sql, Connection tx) throws SQLException {
-        return Sql.texts(tx, sql.get("keyed/read-view"), view).stream()
+        return sql.column(tx, "keyed/read-view", view).stream()
                 .filter(Objects::nonNull)
                 .findFirst()
                 .orElse(null);

@@ -75,7 +75,7 @@ final class LookupAccess {
 
     /** Returns the GRANT statements that the role lacks for the lookup's tables. */
     List<String> missingGrants(String lookup) throws SQLException {
-        return Sql.query(tx, sql.get("suggest-grants"), row -> row.getString(1), tables, lookup);
+        return sql.column(tx, "suggest-grants", tables, lookup);
     }
 
     private boolean showAllRows() throws SQLException {

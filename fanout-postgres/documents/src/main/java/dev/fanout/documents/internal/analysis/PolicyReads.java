@@ -58,9 +58,9 @@ record PolicyReads(List<Read> reads, List<UnboundUse> unbound) {
     }
 
     private static List<Use> uses(Sql sql, Connection tx, Read table) throws SQLException {
-        return Sql.query(
+        return sql.rows(
                 tx,
-                sql.get("read-policy-dependencies"),
+                "read-policy-dependencies",
                 row -> new Use(
                         new Read(row.getLong(1), row.getString(2), row.getString(3), "", Sql.strings(row, "columns")),
                         row.getBoolean("in_subquery")),

@@ -21,7 +21,7 @@ import java.util.stream.Collectors;
  * pages, which bounds its cost and covers a small table completely. The sample is 256 kB in each transaction, and 32 MB
  * after a start or a migration. A transaction that deletes documents tests every row.
  */
-public final class RowPolicies {
+public record RowPolicies(Sql sql, Connection tx) {
     /** The pages that each transaction samples: 256 kB. */
     public static final int QUICK = 32;
 
@@ -40,19 +40,11 @@ public final class RowPolicies {
      */
     public record Filtered(String table, String role, boolean testable, String oid) {}
 
-    private final Sql sql;
-    private final Connection tx;
-
-    public RowPolicies(Sql sql, Connection tx) {
-        this.sql = sql;
-        this.tx = tx;
-    }
-
     /** Returns the filtered tables among the relations, given as oids, that some SQL of the current role reads. */
     public List<Filtered> find(Collection<?> relations, String queries) throws SQLException {
-        return Sql.query(
+        return sql.rows(
                 tx,
-                sql.get("find-filtered-tables"),
+                "find-filtered-tables",
                 row -> new Filtered(row.getString(1), row.getString(2), row.getBoolean(3), row.getString(4)),
                 relations,
                 queries);
@@ -72,23 +64,16 @@ public final class RowPolicies {
 
     private boolean sample(String table, int pages) throws SQLException {
         record Size(double percent, int tables) {}
-        Size size = Sql.query(
-                        tx,
-                        sql.get("size-policy-sample"),
-                        row -> new Size(row.getDouble(1), row.getInt(2)),
-                        table,
-                        pages)
-                .getFirst();
+        Size size = sql.row(tx, "size-policy-sample", row -> new Size(row.getDouble(1), row.getInt(2)), table, pages);
         List<String> plan = Sql.texts(tx, sql.get("sample-policy").formatted(table, size.percent()));
-        return Sql.query(tx, sql.get("read-policy-sample"), row -> row.getBoolean(1), size.tables(), plan.getFirst())
-                .getFirst();
+        return sql.isTrue(tx, "read-policy-sample", size.tables(), plan.getFirst());
     }
 
     /** Returns whether an alternative that reads no column, such as "no tenant is set", lets every row pass the policies. */
     private boolean passesAnyRow(String table) throws SQLException {
-        List<String> probes = Sql.query(
+        List<String> probes = sql.rows(
                 tx,
-                sql.get("probe-policies"),
+                "probe-policies",
                 row -> row.getString(1)
                         + Sql.strings(row, "conditions").stream()
                                 .map(RowPolicies::negateAlternatives)

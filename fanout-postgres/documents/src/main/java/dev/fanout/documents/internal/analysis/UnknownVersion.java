@@ -63,9 +63,9 @@ record UnknownVersion(Definition definition, Sql sql, Connection tx) {
                 String table, List<String> key, @Nullable String query) {}
         List<Lookup> lookups = new ArrayList<>();
         List<UnboundUse> unbound = new ArrayList<>();
-        for (Stored stored : Sql.query(
+        for (Stored stored : sql.rows(
                 tx,
-                sql.get("read-stored-lookups"),
+                "read-stored-lookups",
                 row -> new Stored(row.getString(1), Sql.strings(row, "key_columns"), row.getString(3)),
                 definition.name,
                 fingerprint,

@@ -12,7 +12,6 @@ import dev.fanout.documents.internal.load.DocumentReader;
 import dev.fanout.documents.internal.load.LoadHistory;
 import dev.fanout.documents.internal.runtime.OpenDefinition;
 import dev.fanout.documents.internal.runtime.RefreshQueue;
-import dev.fanout.documents.internal.sql.Sql;
 import java.sql.Connection;
 import java.time.Duration;
 import java.util.HashSet;
@@ -71,8 +70,7 @@ public final class DeclaredAuditSource implements AuditSource {
             return Set.copyOf(entities);
         }
         List<String> ids = entities.stream().map(EntityRef::id).toList();
-        Set<String> pending = new HashSet<>(context.call(
-                tx -> Sql.texts(tx, context.sql().get("read-pending"), context.name(), plan.fingerprint(), ids)));
+        Set<String> pending = new HashSet<>(context.column("read-pending", context.name(), plan.fingerprint(), ids));
         return entities.stream().filter(entity -> pending.contains(entity.id())).collect(Collectors.toSet());
     }
 
@@ -91,12 +89,13 @@ public final class DeclaredAuditSource implements AuditSource {
             context.lock(tx, plan);
             Set<EntityRef> existing = new HashSet<>();
             expected.read(documents(plan, tx), own).forEach(row -> existing.add(row.entity()));
-            Set<Map.Entry<String, String>> published = new HashSet<>(Sql.query(
-                    tx,
-                    context.sql().get("read-states"),
-                    row -> Map.entry(row.getString(1), Objects.toString(row.getString(2), "")),
-                    context.name(),
-                    ids));
+            Set<Map.Entry<String, String>> published = new HashSet<>(context.sql()
+                    .rows(
+                            tx,
+                            "read-states",
+                            row -> Map.entry(row.getString(1), Objects.toString(row.getString(2), "")),
+                            context.name(),
+                            ids));
             List<Append> tombstones = own.stream()
                     .filter(entity ->
                             !existing.contains(entity) && !published.contains(Map.entry(entity.id(), entity.tenant())))
@@ -121,11 +120,10 @@ public final class DeclaredAuditSource implements AuditSource {
         if (start - nextBarrierAt < 0) {
             return false;
         }
-        boolean behind = context.call(tx -> Sql.query(
-                        tx,
-                        context.sql().get("read-status"),
+        boolean behind = context.rows(
+                        "read-status",
                         row -> row.getLong(2) > 0 && row.getLong(3) > LONGEST_WAIT.toMillis(),
-                        context.name()))
+                        context.name())
                 .contains(true);
         if (behind) {
             return false;

@@ -19,7 +19,6 @@ import dev.fanout.documents.internal.resolve.ChangeResolver;
 import dev.fanout.documents.internal.runtime.OpenDefinition;
 import dev.fanout.documents.internal.runtime.RefreshQueue;
 import dev.fanout.documents.internal.runtime.TriggerWidening;
-import dev.fanout.documents.internal.sql.Sql;
 import dev.fanout.internal.bridge.EngineAccess;
 import dev.fanout.internal.call.HandlerCall;
 import java.sql.Connection;
@@ -98,8 +97,7 @@ public final class ChangeWaiter {
                             && !path.contains(each.stored().name()))
                     .findFirst();
         }
-        included = context.call(tx -> Sql.texts(tx, context.sql().get("read-including"), context.name()))
-                .contains(top);
+        included = context.column("read-including", context.name()).contains(top);
         if (!included) {
             throw new IllegalArgumentException("child '" + FanoutException.oneLine(child) + "' does not read documents "
                     + context.name() + "; name a child of their stream, or of a stream that includes it");
@@ -123,8 +121,7 @@ public final class ChangeWaiter {
                 .isPresent()) {
             return Applied.REBUILDING;
         }
-        boolean failing = !context.call(tx -> Sql.texts(tx, context.sql().get("read-failures"), context.name(), 1))
-                .isEmpty();
+        boolean failing = !context.column("read-failures", context.name(), 1).isEmpty();
         boolean parked = partitions().stream()
                 .anyMatch(each -> each.parked() > 0
                         && (path.contains(each.child())
@@ -188,18 +185,16 @@ public final class ChangeWaiter {
     }
 
     private boolean hasState(String state) {
-        String query = context.sql().get("read-included-child");
-        return context.call(tx -> Sql.texts(tx, query, context.name(), path.getLast(), path.getFirst()))
+        return context.column("read-included-child", context.name(), path.getLast(), path.getFirst())
                 .contains(state);
     }
 
     private Known known(String id) {
-        return context.call(tx -> Sql.query(
-                        tx,
-                        context.sql().get("read-document"),
+        return context.rows(
+                        "read-document",
                         row -> new Known(row.getBoolean(1), Optional.ofNullable(row.getString(2))),
                         context.name(),
-                        id))
+                        id)
                 .getFirst();
     }
 

@@ -26,9 +26,9 @@ public record TableColumns(List<Column> all, Map<String, Virtual> virtual) {
 
     public static TableColumns read(Sql sql, Connection tx, long relation, List<Column> all) throws SQLException {
         Map<String, Virtual> virtual = new HashMap<>();
-        Sql.query(
+        sql.rows(
                         tx,
-                        sql.get("trigger/read-virtual-columns"),
+                        "trigger/read-virtual-columns",
                         row -> Map.entry(row.getString(1), new Virtual(row.getString(2), Sql.strings(row, "bases"))),
                         relation)
                 .forEach(column -> virtual.put(column.getKey(), column.getValue()));

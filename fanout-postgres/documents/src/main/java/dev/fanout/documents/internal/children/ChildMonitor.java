@@ -4,7 +4,6 @@ package dev.fanout.documents.internal.children;
 import dev.fanout.StartRefusedException;
 import dev.fanout.Status;
 import dev.fanout.documents.internal.runtime.OpenDefinition;
-import dev.fanout.documents.internal.sql.Sql;
 import dev.fanout.internal.bridge.EngineAccess;
 import dev.fanout.internal.problem.ProblemKind;
 import dev.fanout.internal.problem.RemedyText;
@@ -74,13 +73,12 @@ public final class ChildMonitor {
 
     private boolean lacksDocuments(AttachedChild child) {
         return child.lateAt() != null
-                && context.call(tx -> Sql.query(
-                                tx,
-                                context.sql().get("has-earlier-documents"),
+                && context.rows(
+                                "has-earlier-documents",
                                 row -> row.getBoolean(1),
                                 context.name(),
                                 child.reattached(),
-                                child.lateAt()))
+                                child.lateAt())
                         .getFirst();
     }
 

@@ -57,12 +57,10 @@ final class Catalog {
     Catalog(Sql sql, Connection tx) throws SQLException {
         this.sql = sql;
         this.tx = tx;
-        this.server = Sql.query(
-                        tx,
-                        sql.get("derive/read-server"),
-                        row -> new Server(
-                                row.getInt(1), row.getBoolean(2) ? ByteOrder.LITTLE_ENDIAN : ByteOrder.BIG_ENDIAN))
-                .getFirst();
+        this.server = sql.row(
+                tx,
+                "derive/read-server",
+                row -> new Server(row.getInt(1), row.getBoolean(2) ? ByteOrder.LITTLE_ENDIAN : ByteOrder.BIG_ENDIAN));
     }
 
     Server server() {
@@ -173,7 +171,7 @@ final class Catalog {
 
     private <R> List<R> read(String statement, Object parameter, MultiResults.Reader<R> mapper) {
         try {
-            return Sql.query(tx, sql.get(statement), mapper, parameter);
+            return sql.rows(tx, statement, mapper, parameter);
         } catch (SQLException e) {
             throw new ReadException(e);
         }

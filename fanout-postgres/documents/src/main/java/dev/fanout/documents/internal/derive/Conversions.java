@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  * <p>A lookup omits the query's filters, so it sees rows that the query never casts, as in {@code kind = 'p' and
  * ref::int = p.id}. A cast that could fail therefore runs inside a CASE that gives null for the values that it rejects.
  */
-final class Conversions {
+record Conversions(Catalog catalog, Set<BindingRule> broken) {
 
     private static final String DECIMAL = "^[[:space:]]*[+-]?[0-9]+[[:space:]]*$";
 
@@ -22,14 +22,6 @@ final class Conversions {
 
     /** A longer number could overflow even {@code numeric}. */
     private static final int MAX_DIGITS = 100_000;
-
-    private final Catalog catalog;
-    private final Set<BindingRule> broken;
-
-    Conversions(Catalog catalog, Set<BindingRule> broken) {
-        this.catalog = catalog;
-        this.broken = broken;
-    }
 
     /** Returns null if the cast has no safe form. */
     @Nullable

@@ -6,13 +6,7 @@ import java.util.List;
 import java.util.Objects;
 
 /** Finds the columns that a scope's conditions make identical, so that one can stand in for the other. */
-final class Equalities {
-
-    private final Catalog catalog;
-
-    Equalities(Catalog catalog) {
-        this.catalog = catalog;
-    }
+record Equalities(Catalog catalog) {
 
     boolean isExact(QueryTree comparison, SqlType left, SqlType right) {
         Catalog.Operator operator = catalog.operator(comparison.oid("opno"));

@@ -4,6 +4,7 @@ package dev.fanout.documents.internal.derive;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.function.BinaryOperator;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -15,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * Recognizes the calls that a lookup may repeat: those that are strict and immutable, and cannot fail on any row. The
  * catalogs do not record the last property, so the functions are listed here.
  */
-final class Functions {
+record Functions(Catalog catalog, Conversions conversions) {
 
     private static final Set<String> ON_TEXT = Set.of(
             "lower",
@@ -55,14 +56,6 @@ final class Functions {
         /** Returns null if the call is not safe for the terms' types. */
         @Nullable
         Term build(List<Term> terms);
-    }
-
-    private final Catalog catalog;
-    private final Conversions conversions;
-
-    Functions(Catalog catalog, Conversions conversions) {
-        this.catalog = catalog;
-        this.conversions = conversions;
     }
 
     /** Returns null unless the expression is a known call that is null whenever one of its operands is. */
@@ -119,27 +112,10 @@ final class Functions {
             return withArguments(call, this::concatenate);
         }
         if (function.matches("int[248]+(pl|mi|mul)")) {
-            return withArguments(
-                    call,
-                    terms -> combine(
-                            terms,
-                            conversions.arithmetic(
-                                    terms.get(0).sql(),
-                                    operator.name(),
-                                    terms.get(1).sql(),
-                                    result),
-                            result));
+            return binary(call, result, (left, right) -> conversions.arithmetic(left, operator.name(), right, result));
         }
         if (function.matches("date_(pli|mii)") && hasSafeConstants(call)) {
-            return withArguments(
-                    call,
-                    terms -> combine(
-                            terms,
-                            Conversions.shiftDate(
-                                    terms.get(0).sql(),
-                                    operator.name(),
-                                    terms.get(1).sql()),
-                            result));
+            return binary(call, result, (date, days) -> Conversions.shiftDate(date, operator.name(), days));
         }
         if (function.matches("int[248]um")) {
             return withArguments(
@@ -149,15 +125,17 @@ final class Functions {
         }
         if (JSON_ACCESS.matcher(function).matches()
                 || (function.matches("int[248]+(div|mod)") && hasSafeConstants(call))) {
-            return withArguments(
-                    call,
-                    terms -> combine(
-                            terms,
-                            "(" + terms.get(0).sql() + " " + operator.name() + " "
-                                    + terms.get(1).sql() + ")",
-                            result));
+            return binary(call, result, (left, right) -> "(" + left + " " + operator.name() + " " + right + ")");
         }
         return null;
+    }
+
+    /** Returns a call whose SQL follows from that of its two arguments. */
+    private @Nullable Call binary(Expression call, SqlType result, BinaryOperator<String> sql) {
+        return withArguments(
+                call,
+                terms -> combine(
+                        terms, sql.apply(terms.get(0).sql(), terms.get(1).sql()), result));
     }
 
     private @Nullable Call function(Expression call) {

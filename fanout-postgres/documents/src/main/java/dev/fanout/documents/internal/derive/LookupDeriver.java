@@ -55,11 +55,8 @@ public final class LookupDeriver {
 
     static Derivation derive(Sql sql, Connection tx, long view, List<String> idColumns, Set<BindingRule> broken)
             throws SQLException {
-        List<Read> reads = Sql.query(
-                tx,
-                sql.get("derive/read-tables"),
-                row -> new Read(row.getLong(1), row.getString(2), row.getString(3)),
-                view);
+        List<Read> reads = sql.rows(
+                tx, "derive/read-tables", row -> new Read(row.getLong(1), row.getString(2), row.getString(3)), view);
         try {
             return new LookupDeriver(new Catalog(sql, tx), broken).run(view, idColumns, reads);
         } catch (Catalog.ReadException e) {

@@ -12,17 +12,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Lists the paths from a bound use to the id, and shortens them. A shorter path finds at least the same ids. */
-final class PathFinder {
+record PathFinder(Catalog catalog, Conversions conversions) {
 
     private static final int MAX_PATHS = 256;
-
-    private final Conversions conversions;
-    private final Catalog catalog;
-
-    PathFinder(Catalog catalog, Conversions conversions) {
-        this.catalog = catalog;
-        this.conversions = conversions;
-    }
 
     /** Each path ends with an {@link Edge.ToId}. */
     List<List<Edge>> paths(TableUse use) {

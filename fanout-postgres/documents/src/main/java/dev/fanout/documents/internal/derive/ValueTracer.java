@@ -9,19 +9,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Finds the terms of bound uses that cover all non-null values of an expression. Null means that there are none. */
-final class ValueTracer {
-
-    private final Catalog catalog;
-    private final Conversions conversions;
-    private final Functions functions;
-    private final Set<BindingRule> broken;
-
-    ValueTracer(Catalog catalog, Conversions conversions, Functions functions, Set<BindingRule> broken) {
-        this.catalog = catalog;
-        this.conversions = conversions;
-        this.functions = functions;
-        this.broken = broken;
-    }
+record ValueTracer(Catalog catalog, Conversions conversions, Functions functions, Set<BindingRule> broken) {
 
     /** Traces the expression's values, or with {@code elements} those of the array's elements. */
     @Nullable

@@ -22,26 +22,12 @@ import java.util.Set;
  * deleted if its {@linkplain RootRows row} is gone, or by a change of at most ten documents while such deletions stay
  * within the deletion limit. The other deletions wait for the count.
  */
-public final class DeletionGuard {
+public record DeletionGuard(OpenDefinition context, AnalyzedDefinition plan, Connection tx, LoadHistory history) {
 
     /** So many deletions need no confirmation, unless no document would remain. */
     public static final int FEW = 10;
 
     private record State(Set<String> held, boolean uncounted, long deleted, long documents, boolean bulk) {}
-
-    private final OpenDefinition context;
-    private final AnalyzedDefinition plan;
-    private final Sql sql;
-    private final Connection tx;
-    private final LoadHistory history;
-
-    public DeletionGuard(OpenDefinition context, AnalyzedDefinition plan, Connection tx, LoadHistory history) {
-        this.context = context;
-        this.plan = plan;
-        this.sql = context.sql();
-        this.tx = tx;
-        this.history = history;
-    }
 
     /** Returns whether so many deletions need no confirmation. */
     public static boolean isWithinLimit(Definition definition, long deletions, long documents) {
@@ -81,24 +67,24 @@ public final class DeletionGuard {
         if (absent.isEmpty()) {
             return absent;
         }
-        State state = Sql.query(
-                        tx,
-                        sql.get("read-guard"),
-                        row -> new State(
-                                Set.copyOf(Sql.strings(row, "held")),
-                                row.getBoolean(2),
-                                row.getLong(3),
-                                row.getLong(4),
-                                row.getBoolean(5)),
-                        absent,
-                        context.name())
-                .getFirst();
+        Sql sql = context.sql();
+        State state = sql.row(
+                tx,
+                "read-guard",
+                row -> new State(
+                        Set.copyOf(Sql.strings(row, "held")),
+                        row.getBoolean(2),
+                        row.getLong(3),
+                        row.getLong(4),
+                        row.getBoolean(5)),
+                absent,
+                context.name());
         Set<String> refused = new HashSet<>(state.held());
         if (context.definition().deletionLimit < 1 && (state.uncounted() || isPlanOutdated())) {
             refused.addAll(refuseUnverified(without(absent, refused), state, small));
         }
         if (!refused.isEmpty()) {
-            Sql.run(tx, sql.get("postpone-deletions"), context.name(), refused, refused.equals(state.held()));
+            sql.execute(tx, "postpone-deletions", context.name(), refused, refused.equals(state.held()));
             new RefreshQueue(context, tx).wake();
         }
         return without(absent, refused);
@@ -106,15 +92,14 @@ public final class DeletionGuard {
 
     /** A replaced view takes effect at once, seconds before the monitor notices it. */
     public boolean isPlanOutdated() throws SQLException {
+        Sql sql = context.sql();
         return !plan.scope().read(sql, tx).equals(plan.snapshot())
-                || Sql.query(
-                                tx,
-                                sql.get("is-unchecked"),
-                                row -> row.getBoolean(1),
-                                context.name(),
-                                plan.fingerprint(),
-                                plan.snapshot().state())
-                        .getFirst();
+                || sql.isTrue(
+                        tx,
+                        "is-unchecked",
+                        context.name(),
+                        plan.fingerprint(),
+                        plan.snapshot().state());
     }
 
     private List<String> refuseUnverified(List<String> ids, State state, boolean small) throws SQLException {
@@ -126,7 +111,7 @@ public final class DeletionGuard {
                         context.definition(), state.deleted() + doubtful.size(), state.deleted() + state.documents())) {
             return doubtful;
         }
-        Sql.run(tx, sql.get("add-unverified-deletions"), doubtful.size(), context.name());
+        context.sql().execute(tx, "add-unverified-deletions", doubtful.size(), context.name());
         return List.of();
     }
 

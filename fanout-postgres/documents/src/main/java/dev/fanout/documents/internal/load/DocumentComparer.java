@@ -76,7 +76,7 @@ public final class DocumentComparer {
             @Override
             public void load(List<String> batch) throws Exception {
                 Map<String, Difference> differences = differences(batch, digests(batch));
-                Sql.run(tx, sql.get("end-load"));
+                sql.execute(tx, "end-load");
                 found.putAll(differences);
             }
 
@@ -88,7 +88,7 @@ public final class DocumentComparer {
             @Override
             public void impossible(String id) throws SQLException {
                 found.putAll(differences(List.of(id), values(Map.of())));
-                Sql.run(tx, sql.get("end-load"));
+                sql.execute(tx, "end-load");
             }
         });
     }

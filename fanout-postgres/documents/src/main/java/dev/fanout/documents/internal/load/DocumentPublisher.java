@@ -100,7 +100,7 @@ public final class DocumentPublisher {
 
             @Override
             public void failed(String id, String cause) throws SQLException {
-                Sql.run(tx, sql.get("record-failure"), context.name(), cause, id);
+                sql.execute(tx, "record-failure", context.name(), cause, id);
             }
 
             @Override

@@ -125,7 +125,7 @@ public final class DocumentReader {
         @Override
         public void load(List<String> ids) throws Exception {
             Map<String, Loaded> batch = readBatch(ids);
-            Sql.run(tx, sql.get("end-load"));
+            sql.execute(tx, "end-load");
             documents.putAll(batch);
         }
 
@@ -136,7 +136,7 @@ public final class DocumentReader {
 
         @Override
         public void impossible(String id) throws SQLException {
-            Sql.run(tx, sql.get("end-load"));
+            sql.execute(tx, "end-load");
         }
     }
 }

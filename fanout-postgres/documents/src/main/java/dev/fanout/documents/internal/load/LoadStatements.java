@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * <p>With {@code id = any(..)}, PostgreSQL computes a joined grouped subquery in full for each batch. With a lateral join, it
  * computes a shared CTE or an unindexed join in full for each id. The planner's estimates of the rows read decide between them.
  */
-final class LoadStatements {
+record LoadStatements(DocumentQuery source, QueryShapes shapes, Sql sql, Connection tx) {
 
     /** Favours the lateral join, whose cost does not grow with the tables where the estimates are close. */
     private static final int TOLERANCE = 3;
@@ -36,18 +36,6 @@ final class LoadStatements {
 
     /** A statement and its arguments. */
     record Bound(String text, List<Object> arguments) {}
-
-    private final DocumentQuery source;
-    private final QueryShapes shapes;
-    private final Sql sql;
-    private final Connection tx;
-
-    LoadStatements(DocumentQuery source, QueryShapes shapes, Sql sql, Connection tx) {
-        this.source = source;
-        this.shapes = shapes;
-        this.sql = sql;
-        this.tx = tx;
-    }
 
     /** Returns a query of id, tenant and document. One id has a query of its own, whose plan the server can keep. */
     Bound load(List<String> ids) throws SQLException {

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * Runs loads under a savepoint and a time limit. If one fails, it continues with smaller batches until the failing documents
  * are alone. Used for one transaction.
  */
-final class PageSplitter {
+record PageSplitter(Definition definition, LoadStatements statements, LoadHistory history, Sql sql, Connection tx) {
 
     /** What happens to the ids. */
     interface Work {
@@ -30,20 +30,6 @@ final class PageSplitter {
 
         /** Receives an id that is no value of the id's type, so that no row can have it. Must end like a load. */
         void impossible(String id) throws SQLException;
-    }
-
-    private final Definition definition;
-    private final LoadStatements statements;
-    private final LoadHistory history;
-    private final Sql sql;
-    private final Connection tx;
-
-    PageSplitter(Definition definition, LoadStatements statements, LoadHistory history, Sql sql, Connection tx) {
-        this.definition = definition;
-        this.statements = statements;
-        this.history = history;
-        this.sql = sql;
-        this.tx = tx;
     }
 
     /** Returns the ids that are left because they await a probe, or because it is time to release the lock. */
@@ -160,14 +146,14 @@ final class PageSplitter {
     }
 
     private void begin(long nanos) throws SQLException {
-        Sql.run(tx, sql.get("begin-load"), Math.max(1, Duration.ofNanos(nanos).toMillis()));
+        sql.execute(tx, "begin-load", Math.max(1, Duration.ofNanos(nanos).toMillis()));
     }
 
     private void undo(Exception failure) throws Exception {
         if (failure instanceof InterruptedException || tx.isClosed()) {
             throw failure;
         }
-        Sql.run(tx, sql.get("undo-load"));
+        sql.execute(tx, "undo-load");
     }
 
     private boolean isPossible(List<String> id) throws SQLException {

@@ -20,15 +20,7 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /** Recognizes a DELETE or TRUNCATE without the query, by reading the root tables: those in which the id is a unique key. */
-final class RootRows {
-
-    private final OpenDefinition context;
-    private final Connection tx;
-
-    RootRows(OpenDefinition context, Connection tx) {
-        this.context = context;
-        this.tx = tx;
-    }
+record RootRows(OpenDefinition context, Connection tx) {
 
     /** Returns the ids that no root table has. Returns none if there is no such table, or the role cannot read one. */
     Set<String> deleted(List<Watch> watches, List<String> ids) throws SQLException {
@@ -74,8 +66,7 @@ final class RootRows {
                 .flatMap(name -> CatalogReader.find(columns, name).stream())
                 .toList();
         List<String> names = key.stream().map(Column::name).toList();
-        List<Boolean> secured =
-                Sql.query(tx, sql.get("is-root-table"), row -> row.getBoolean(1), relation.oid(), names);
+        List<Boolean> secured = sql.rows(tx, "is-root-table", row -> row.getBoolean(1), relation.oid(), names);
         if (secured.isEmpty() || (secured.getFirst() && mayHideRows(relation))) {
             return Optional.empty();
         }

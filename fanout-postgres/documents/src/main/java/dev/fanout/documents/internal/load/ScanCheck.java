@@ -104,9 +104,9 @@ public final class ScanCheck {
     private Set<Long> planned(String explained) throws SQLException {
         record Scan(double share, double most) {}
         Map<String, Scan> scans = new HashMap<>();
-        Sql.query(
+        sql.rows(
                 tx,
-                sql.get("find-scans"),
+                "find-scans",
                 row -> scans.put(row.getString(1), new Scan(row.getDouble(2), row.getDouble(3))),
                 explained);
         return largeSums(parts, part -> {
@@ -116,8 +116,8 @@ public final class ScanCheck {
     }
 
     private Set<Long> measured() throws SQLException {
-        List<String> id = Sql.texts(tx, sql.get("read-sample-id"), definition.name);
-        Sql.run(tx, sql.get("begin-load"), 1000);
+        List<String> id = sql.column(tx, "read-sample-id", definition.name);
+        sql.execute(tx, "begin-load", 1000);
         try {
             LoadStatements.Bound load = statements.load(id);
             Sql.run(
@@ -127,7 +127,7 @@ public final class ScanCheck {
         } catch (SQLException reportedByItsNextLoad) {
             // The rows that a failed or cancelled load has read count too.
         }
-        Sql.run(tx, sql.get("undo-load"));
+        sql.execute(tx, "undo-load");
         Map<String, Long> before = new HashMap<>();
         parts.forEach(part -> before.put(part.root() + part.name(), part.reads()));
         Set<Long> tables = largeSums(

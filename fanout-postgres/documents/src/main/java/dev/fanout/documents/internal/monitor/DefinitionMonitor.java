@@ -161,7 +161,7 @@ public final class DefinitionMonitor {
     private Probe probe() {
         AnalyzedDefinition plan = context.plan();
         return context.poll(tx -> {
-            Sql.run(tx, sql.get("reuse-plans"));
+            sql.execute(tx, "reuse-plans");
             return Probe.read(context, plan, tx);
         });
     }
@@ -172,7 +172,7 @@ public final class DefinitionMonitor {
         List<Status.Problem> warnings = new ArrayList<>(outdated.warnings());
         warnings.add(invalid(fault));
         if (context.access().isDenied()) {
-            Sql.run(tx, sql.get("break-coverage"), context.name());
+            sql.execute(tx, "break-coverage", context.name());
         }
         storeWarnings(tx, warnings);
         schedule(tx);
@@ -189,15 +189,13 @@ public final class DefinitionMonitor {
         List<Status.Problem> warnings = new ArrayList<>(plan.warnings());
         warnings.addAll(readProblems(sql.call(tx, "trigger/find-leftovers").set("declaration", context.declaration())));
         storeWarnings(tx, warnings);
-        boolean migrated = Sql.query(
-                        tx,
-                        sql.get("compare-catalog-state"),
-                        row -> row.getBoolean(1),
-                        context.name(),
-                        plan.fingerprint(),
-                        context.declaration(),
-                        plan.snapshot().state())
-                .getFirst();
+        boolean migrated = sql.isTrue(
+                tx,
+                "compare-catalog-state",
+                context.name(),
+                plan.fingerprint(),
+                context.declaration(),
+                plan.snapshot().state());
         sql.call(tx, "check-coverage")
                 .set("migrated", migrated)
                 .set("definition", context.name())
@@ -217,11 +215,11 @@ public final class DefinitionMonitor {
 
     private void register(Connection tx, AnalyzedDefinition plan, String child) throws SQLException {
         context.lock(tx, plan);
-        Sql.run(tx, sql.get("register-node"), child, context.declaration(), context.name());
+        sql.execute(tx, "register-node", child, context.declaration(), context.name());
     }
 
     private void schedule(Connection tx) throws SQLException {
-        Sql.run(tx, sql.get("retry-failures"), context.name());
+        sql.execute(tx, "retry-failures", context.name());
         RefreshQueue jobs = new RefreshQueue(context, tx);
         if (jobs.next().isPresent()) {
             jobs.wake();
@@ -245,7 +243,7 @@ public final class DefinitionMonitor {
     private void clearInheritedProblems(Connection tx, List<Status.Problem> found) throws SQLException {
         List<Status.Problem> kept = new ArrayList<>(found);
         kept.addAll(reported);
-        Sql.run(tx, sql.get("clear-inherited-problems"), context.name(), each(kept, Status.Problem::kind));
+        sql.execute(tx, "clear-inherited-problems", context.name(), each(kept, Status.Problem::kind));
     }
 
     private Status.Problem invalid(String why) {
@@ -268,7 +266,7 @@ public final class DefinitionMonitor {
                 .set("markers", markers)
                 .set("trigger_counts", each(all, TriggerScript::count))
                 .run();
-        Sql.run(tx, sql.get("trigger/check-access"), context.name());
+        sql.execute(tx, "trigger/check-access", context.name());
     }
 
     private void storeWatches(Connection tx, AnalyzedDefinition plan) throws SQLException {

@@ -13,24 +13,12 @@ import java.sql.Savepoint;
 import java.util.List;
 
 /** Turns the condition of a refresh into ids, with no privileges that the condition's author lacks. */
-public final class RefreshConditions {
-
-    private final OpenDefinition context;
-    private final AnalyzedDefinition plan;
-    private final Sql sql;
-    private final Connection tx;
-
-    public RefreshConditions(OpenDefinition context, AnalyzedDefinition plan, Connection tx) {
-        this.context = context;
-        this.plan = plan;
-        this.sql = context.sql();
-        this.tx = tx;
-    }
+public record RefreshConditions(OpenDefinition context, AnalyzedDefinition plan, Connection tx) {
 
     /** Evaluates a condition of this process, and requests a refresh of its ids. */
     public void request(String condition) throws SQLException {
         try {
-            Sql.run(tx, sql.get("request-matching"), context.name(), idQuery(), condition);
+            context.sql().execute(tx, "request-matching", context.name(), idQuery(), condition);
         } catch (SQLException e) {
             boolean writes = "25006".equals(e.getSQLState());
             boolean denied = "42501".equals(e.getSQLState());
@@ -47,21 +35,21 @@ public final class RefreshConditions {
 
     /** Stores the query with which the SQL function {@code refresh_documents} evaluates conditions. */
     void storeQuery() throws SQLException {
-        Sql.run(tx, sql.get("store-id-query"), idQuery(), plan.fingerprint(), context.name());
+        context.sql().execute(tx, "store-id-query", idQuery(), plan.fingerprint(), context.name());
     }
 
     /** Resolves a stored condition. If it fails, its caller is gone, and a complete refresh covers whatever was meant. */
     void resolve(long job) throws SQLException {
         Savepoint before = tx.setSavepoint();
         try {
-            Sql.run(tx, sql.get("resolve-condition"), idQuery(), job);
+            context.sql().execute(tx, "resolve-condition", idQuery(), job);
         } catch (SQLException e) {
             if ("55P03".equals(e.getSQLState())) {
                 throw e;
             }
             tx.rollback(before);
             boolean mistyped = Failures.stateClass(e).equals("42");
-            Sql.run(tx, sql.get("drop-condition"), !mistyped, job);
+            context.sql().execute(tx, "drop-condition", !mistyped, job);
         }
     }
 
@@ -69,9 +57,7 @@ public final class RefreshConditions {
     private String idQuery() {
         String query = context.definition().query;
         String from = query == null ? plan.source().from() : Sql.subquery(query);
-        List<String> columns = plan.source().id().stream()
-                .map(column -> "d." + Sql.quote(column.name()))
-                .toList();
-        return sql.get("id-query").formatted(Keys.expression(columns), from, String.join(", ", columns));
+        List<String> columns = plan.source().columns();
+        return context.sql().get("id-query").formatted(Keys.expression(columns), from, String.join(", ", columns));
     }
 }

@@ -156,7 +156,7 @@ public final class Refresher extends DocumentProjection {
         }
         Savepoint before = tx.setSavepoint();
         try {
-            Sql.run(tx, sql.get("extend-listing-timeout"), job.no());
+            sql.execute(tx, "extend-listing-timeout", job.no());
             List<Object> arguments = new ArrayList<>();
             String ids = ids(tx, plan, job, arguments);
             Definition definition = context.definition();
@@ -167,17 +167,17 @@ public final class Refresher extends DocumentProjection {
                 throw e;
             }
             tx.rollback(before);
-            Sql.run(tx, sql.get("fail-job"), Failures.describe(e), job.no());
+            sql.execute(tx, "fail-job", Failures.describe(e), job.no());
         }
     }
 
     /** Returns the query of a job's ids, and adds its arguments. */
     private String ids(Connection tx, AnalyzedDefinition plan, Job job, List<Object> arguments) throws SQLException {
         if (job.hasKeys()) {
-            Sql.run(tx, sql.get("merge-changes"), job.no());
+            sql.execute(tx, "merge-changes", job.no());
         }
         if (!job.hasKeys()) {
-            Sql.run(tx, sql.get("merge-jobs"), job.no());
+            sql.execute(tx, "merge-jobs", job.no());
         } else if (job.lookup() == null) {
             arguments.add(job.no());
             return sql.get("read-job-keys");
@@ -186,7 +186,7 @@ public final class Refresher extends DocumentProjection {
             Dependency dependency = plan.dependencies().get(job.lookup());
             if (dependency != null && dependency.lookup() != null) {
                 Dependency united = plan.unitedLookups(dependency);
-                arguments.addAll(united.arguments(Sql.texts(tx, sql.get("read-job-keys"), job.no())));
+                arguments.addAll(united.arguments(sql.column(tx, "read-job-keys", job.no())));
                 return sql.get("list-changed-ids").replace("${ids}", Objects.requireNonNull(united.lookup()));
             }
         }
@@ -211,9 +211,9 @@ public final class Refresher extends DocumentProjection {
         context.lock(tx, plan);
         int loaded = 0;
         for (int taken = 1; ; taken++) {
-            List<Page> pages = Sql.query(
+            List<Page> pages = sql.rows(
                     tx,
-                    sql.get("take-page"),
+                    "take-page",
                     row -> new Page(row.getLong(1), row.getBoolean(2), Sql.strings(row, "ids")),
                     job.no(),
                     job.confirmed());
@@ -229,8 +229,7 @@ public final class Refresher extends DocumentProjection {
                     || done < pages.getFirst().ids().size()
                     || System.nanoTime() - end >= 0
                     || history.publishedBytes().get() >= byteLimit
-                    || Sql.query(tx, sql.get("is-blocking"), row -> row.getBoolean(1))
-                            .getFirst()) {
+                    || sql.isTrue(tx, "is-blocking")) {
                 return loaded;
             }
         }
@@ -239,7 +238,7 @@ public final class Refresher extends DocumentProjection {
     private int advance(Connection tx, AnalyzedDefinition plan, Job job, Page page) throws Exception {
         List<String> unfinished = publish(tx, plan, job, page);
         int done = page.ids().size() - unfinished.size();
-        Sql.run(tx, sql.get("advance-job"), page.deleting() ? 0 : done, job.no());
+        sql.execute(tx, "advance-job", page.deleting() ? 0 : done, job.no());
         if (!unfinished.isEmpty()) {
             sql.call(tx, "return-page")
                     .set("job", job.no())
@@ -263,42 +262,41 @@ public final class Refresher extends DocumentProjection {
         // Partial refreshes could otherwise delete the held documents in portions below the limit.
         List<String> deferred = job.isComplete() ? publisher.deferred() : guard.admit(publisher.deferred());
         if (!deferred.isEmpty()) {
-            Sql.run(tx, sql.get("defer-deletions"), job.no(), page.no(), deferred);
+            sql.execute(tx, "defer-deletions", job.no(), page.no(), deferred);
         }
         return publisher.unfinished();
     }
 
     private void finishOrHold(Connection tx, AnalyzedDefinition plan, Job job) throws SQLException {
         if (job.confirmed()) {
-            Sql.run(tx, sql.get("finish-job"), job.no());
+            sql.execute(tx, "finish-job", job.no());
             return;
         }
         record Counts(long deletions, long documents, boolean repeatsHold) {}
-        Counts counts = Sql.query(
-                        tx,
-                        sql.get("count-deletions"),
-                        row -> new Counts(row.getLong(1), row.getLong(2), row.getBoolean(3)),
-                        job.no(),
-                        context.name())
-                .getFirst();
+        Counts counts = sql.row(
+                tx,
+                "count-deletions",
+                row -> new Counts(row.getLong(1), row.getLong(2), row.getBoolean(3)),
+                job.no(),
+                context.name());
         boolean held = job.state().equals("held");
         boolean allowed = !held
                 && !counts.repeatsHold()
                 && DeletionGuard.isWithinLimit(context.definition(), counts.deletions(), counts.documents());
         if (!held
                 && !allowed
-                && !Sql.texts(tx, sql.get("await-earlier-changes"), job.no()).isEmpty()) {
+                && !sql.column(tx, "await-earlier-changes", job.no()).isEmpty()) {
             return;
         }
         if (!held && job.isComplete()) {
-            Sql.run(tx, sql.get("close-count"), context.name(), job.no());
+            sql.execute(tx, "close-count", context.name(), job.no());
             // A version of the definition that has been withdrawn may have stored its own query.
             new RefreshConditions(context, plan, tx).storeQuery();
         }
         if (counts.deletions() == 0) {
-            Sql.run(tx, sql.get("finish-job"), job.no());
+            sql.execute(tx, "finish-job", job.no());
         } else {
-            Sql.run(tx, sql.get("decide-deletions"), counts.deletions(), allowed, job.no());
+            sql.execute(tx, "decide-deletions", counts.deletions(), allowed, job.no());
         }
     }
 }

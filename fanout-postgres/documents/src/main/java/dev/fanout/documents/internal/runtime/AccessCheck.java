@@ -55,9 +55,7 @@ public final class AccessCheck {
     /** Refuses a new definition. One that has run before must not keep its application from restarting. */
     void requireIfNew(AnalyzedDefinition plan) {
         Optional<String> cause = check(plan);
-        if (cause.isPresent()
-                && context.call(tx -> Sql.texts(tx, context.sql().get("has-run"), context.name()))
-                        .isEmpty()) {
+        if (cause.isPresent() && context.column("has-run", context.name()).isEmpty()) {
             throw context.definition().refused(cause.get());
         }
     }

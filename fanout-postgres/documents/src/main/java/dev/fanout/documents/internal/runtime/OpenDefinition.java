@@ -16,6 +16,7 @@ import dev.fanout.documents.internal.sql.Failures;
 import dev.fanout.documents.internal.sql.Sql;
 import dev.fanout.internal.bridge.DirectAppends;
 import dev.fanout.internal.bridge.EngineAccess;
+import dev.fanout.jdbc.internal.MultiResults;
 import dev.fanout.postgres.SqlFailedException;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -152,6 +153,15 @@ public final class OpenDefinition {
         return result;
     }
 
+    /** Runs one query as a {@link #call}. */
+    public <R> List<R> rows(String name, MultiResults.Reader<R> mapper, Object... parameters) {
+        return call(tx -> sql.rows(tx, name, mapper, parameters));
+    }
+
+    public List<String> column(String name, Object... parameters) {
+        return rows(name, row -> row.getString(1), parameters);
+    }
+
     /** Like {@link #call}, for periodic work that rarely appends. It does not wake the local relay. */
     public <R> R poll(Work<R> work) {
         long start = System.nanoTime();
@@ -248,30 +258,25 @@ public final class OpenDefinition {
      */
     public void lock(Connection tx, AnalyzedDefinition current) throws SQLException {
         record Holder(@Nullable String fingerprint, boolean sameDeclaration) {}
-        Holder previous = Sql.query(
-                        tx,
-                        sql.get("lock-definition"),
-                        row -> new Holder(row.getString(1), row.getBoolean(2)),
-                        declaration,
-                        name())
-                .getFirst();
+        Holder previous = sql.row(
+                tx, "lock-definition", row -> new Holder(row.getString(1), row.getBoolean(2)), declaration, name());
         String fingerprint = current.fingerprint();
         if (fingerprint.equals(previous.fingerprint())) {
             return;
         }
         if (previous.fingerprint() == null) {
-            Sql.run(tx, sql.get("insert-definition"), name(), fingerprint, definition.partialChildren);
+            sql.execute(tx, "insert-definition", name(), fingerprint, definition.partialChildren);
             lock(tx, current);
         } else if (previous.sameDeclaration()) {
             requireSameKey(tx, current.source());
         } else {
-            Sql.run(tx, sql.get("replace-fingerprint"), fingerprint, declaration + fingerprint, name());
+            sql.execute(tx, "replace-fingerprint", fingerprint, declaration + fingerprint, name());
         }
     }
 
     /** Stores the partial children for the processes that run a child without this definition. */
     public void storePartialChildren(Connection tx) throws SQLException {
-        Sql.run(tx, sql.get("store-partial-children"), definition.partialChildren, name(), definition.partialChildren);
+        sql.execute(tx, "store-partial-children", definition.partialChildren, name(), definition.partialChildren);
     }
 
     /** A plan from before a migration still loads the right documents, unless their id or tenant has changed. */

@@ -7,11 +7,12 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Collection;
+import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** Stores refreshes for the refresher, and wakes it. */
-public final class RefreshQueue {
+public record RefreshQueue(OpenDefinition context, Connection tx) {
 
     /**
      * How long one version of a definition must have been alone before its refresh starts. Both children take the
@@ -34,14 +35,6 @@ public final class RefreshQueue {
         }
     }
 
-    private final OpenDefinition context;
-    private final Connection tx;
-
-    public RefreshQueue(OpenDefinition context, Connection tx) {
-        this.context = context;
-        this.tx = tx;
-    }
-
     /** Defers a change that affects many documents, or with null keys all of them. */
     public void change(Dependency dependency, @Nullable Collection<String> keys) throws SQLException {
         insert("change", keys, dependency.lookup() == null ? null : dependency.name(), null, false, true);
@@ -49,7 +42,7 @@ public final class RefreshQueue {
 
     /** Requests a complete refresh within the deletion limit, for a change that can affect any document. */
     public void refreshAll() throws SQLException {
-        Sql.run(tx, context.sql().get("request-refresh-all"), context.name());
+        context.sql().execute(tx, "request-refresh-all", context.name());
         wake();
     }
 
@@ -85,25 +78,25 @@ public final class RefreshQueue {
     }
 
     public void wake() throws SQLException {
-        Sql.run(tx, context.sql().get("wake-refresher"), context.definition().refreshesStream());
+        context.sql().execute(tx, "wake-refresher", context.definition().refreshesStream());
     }
 
     /** Locks the job whose turn it is. */
     public Optional<Job> next() throws SQLException {
-        return Sql.query(
-                        tx,
-                        context.sql().get("next-job"),
-                        row -> new Job(
-                                row.getLong(1),
-                                row.getString(2),
-                                row.getString(3),
-                                row.getString(4),
-                                row.getBoolean(5),
-                                row.getBoolean(6),
-                                row.getBoolean(7)),
-                        context.name(),
-                        SETTLED.toSeconds())
-                .stream()
-                .findFirst();
+        Sql sql = context.sql();
+        List<Job> jobs = sql.rows(
+                tx,
+                "next-job",
+                row -> new Job(
+                        row.getLong(1),
+                        row.getString(2),
+                        row.getString(3),
+                        row.getString(4),
+                        row.getBoolean(5),
+                        row.getBoolean(6),
+                        row.getBoolean(7)),
+                context.name(),
+                SETTLED.toSeconds());
+        return jobs.stream().findFirst();
     }
 }

@@ -49,14 +49,13 @@ final class StartupChecks {
             throw wrongSchema();
         }
         record Streams(boolean stored, Optional<String> rival) {}
-        Streams streams = Sql.query(
-                        tx,
-                        sql.get("find-streams"),
-                        row -> new Streams(row.getBoolean(1), Optional.ofNullable(row.getString(2))),
-                        definition.changesStream(),
-                        definition.name,
-                        definition.name)
-                .getFirst();
+        Streams streams = sql.row(
+                tx,
+                "find-streams",
+                row -> new Streams(row.getBoolean(1), Optional.ofNullable(row.getString(2))),
+                definition.changesStream(),
+                definition.name,
+                definition.name);
         if (streams.rival().isPresent()) {
             throw definition.refused("stream " + streams.rival().get() + " carries the entity type " + definition.name
                     + ", whose versions the documents would share; give the documents another name");
@@ -68,10 +67,9 @@ final class StartupChecks {
 
     /** MUST precede the start, so that no child is backfilled or passes a document under an outdated list. */
     private void declarePartialChildren(Connection tx) throws SQLException {
-        if (Sql.query(tx, sql.get("can-decline-backfill"), row -> row.getBoolean(1))
-                .getFirst()) {
+        if (sql.isTrue(tx, "can-decline-backfill")) {
             context.storePartialChildren(tx);
-            Sql.run(tx, sql.get("decline-backfill"), definition.partialChildren);
+            sql.execute(tx, "decline-backfill", definition.partialChildren);
         }
     }
 
@@ -86,8 +84,7 @@ final class StartupChecks {
      * application from restarting. Slow or failing rows are left to the backfill too.
      */
     private void checkDuplicates(Connection tx) throws SQLException {
-        if (Sql.query(tx, sql.get("is-registered"), row -> row.getBoolean(1), definition.name, plan.fingerprint())
-                .getFirst()) {
+        if (sql.isTrue(tx, "is-registered", definition.name, plan.fingerprint())) {
             return;
         }
         Savepoint before = tx.setSavepoint();

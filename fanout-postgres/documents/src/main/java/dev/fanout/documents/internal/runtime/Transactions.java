@@ -120,7 +120,7 @@ public final class Transactions {
      */
     private void discardOutdatedPlans(Connection tx, int backend, String rights) throws SQLException {
         if (!rights.equals(rightsByBackend.get(backend))) {
-            Sql.run(tx, sql.get("discard-plans"));
+            sql.execute(tx, "discard-plans");
             if (rightsByBackend.size() >= MAX_BACKENDS) {
                 rightsByBackend.clear();
             }
@@ -155,7 +155,7 @@ public final class Transactions {
     /** Exempts work that only describes queries, and rolls it back. */
     <R> R describe(Connection tx, OpenDefinition.Work<R> work) throws Exception {
         Savepoint before = tx.setSavepoint();
-        Sql.run(tx, sql.get("allow-row-security"));
+        sql.execute(tx, "allow-row-security");
         R result = work.run(tx);
         tx.rollback(before);
         return result;
@@ -169,7 +169,7 @@ public final class Transactions {
     }
 
     private void checkLockedTables(Connection tx, int pages) throws SQLException {
-        requireUnfiltered(tx, Sql.texts(tx, sql.get("read-locked-relations")), declaredSql(), pages);
+        requireUnfiltered(tx, sql.column(tx, "read-locked-relations"), declaredSql(), pages);
     }
 
     /** Assumes that a loader reads the declared tables with the node's role. Runs after it, since it may set a policy's variables. */
@@ -178,7 +178,7 @@ public final class Transactions {
             List<String> names = new ArrayList<>(definition.unwatched);
             names.addAll(definition.refreshAllOn);
             definition.tables.forEach(table -> names.add(table.name()));
-            requireUnfiltered(tx, Sql.texts(tx, sql.get("find-secured-tables"), names, !failing.isEmpty()), "", pages);
+            requireUnfiltered(tx, sql.column(tx, "find-secured-tables", names, !failing.isEmpty()), "", pages);
         }
     }
 

@@ -15,17 +15,9 @@ import java.sql.Savepoint;
 import java.util.Optional;
 
 /** Installs the triggers that a node needs. Never narrows a trigger, because nodes of another version may rely on it. */
-final class TriggerInstaller {
+record TriggerInstaller(OpenDefinition context) {
 
     private static final int INSTALL_ATTEMPTS = 10;
-
-    private final OpenDefinition context;
-    private final Sql sql;
-
-    TriggerInstaller(OpenDefinition context) {
-        this.context = context;
-        this.sql = context.sql();
-    }
 
     /** Locks one table at a time and only briefly, so that writers neither deadlock nor queue up behind a long wait. */
     void install(TriggerScript triggers) {
@@ -54,13 +46,13 @@ final class TriggerInstaller {
 
     /** Leaves disabled triggers alone, because an operator may have disabled them for a bulk load. */
     private boolean installIfNeeded(Connection tx, TriggerScript needed) throws SQLException {
-        Sql.run(tx, sql.get("trigger/lock"), needed.function());
-        String fault = new CatalogReader(sql, tx).fault(needed).orElse("");
-        Optional<InstalledTrigger> installed = InstalledTrigger.read(sql, tx, needed);
+        context.sql().execute(tx, "trigger/lock", needed.function());
+        String fault = new CatalogReader(context.sql(), tx).fault(needed).orElse("");
+        Optional<InstalledTrigger> installed = InstalledTrigger.read(context.sql(), tx, needed);
         TriggerScript triggers =
                 installed.map(function -> function.widen(needed)).orElse(needed);
         if ("missing".equals(fault) || "outdated".equals(fault)) {
-            Sql.script(tx, sql.get("trigger/limit-lock-wait") + triggers.script());
+            Sql.script(tx, context.sql().get("trigger/limit-lock-wait") + triggers.script());
         } else if (installed.isPresent() && installed.get().canBeImproved(needed)) {
             replaceWithoutRefresh(tx, triggers);
         }
@@ -72,8 +64,8 @@ final class TriggerInstaller {
         String token = token(tx, triggers);
         Savepoint before = tx.setSavepoint();
         try {
-            Sql.script(tx, sql.get("trigger/limit-lock-wait") + triggers.functionScript());
-            Sql.run(tx, sql.get("trigger/replace-token"), token, token(tx, triggers), context.name());
+            Sql.script(tx, context.sql().get("trigger/limit-lock-wait") + triggers.functionScript());
+            context.sql().execute(tx, "trigger/replace-token", token, token(tx, triggers), context.name());
         } catch (SQLException e) {
             if (!"55P03".equals(e.getSQLState())) {
                 throw e;
@@ -83,7 +75,8 @@ final class TriggerInstaller {
     }
 
     private String token(Connection tx, TriggerScript triggers) throws SQLException {
-        return Sql.texts(tx, sql.get("trigger/read-token"), triggers.schema(), triggers.function())
+        return context.sql()
+                .column(tx, "trigger/read-token", triggers.schema(), triggers.function())
                 .getFirst();
     }
 }

@@ -17,17 +17,7 @@ import java.util.Optional;
  * Widens triggers while nodes run: after a migration, and for a new version during a deploy. A wider trigger still serves
  * the other versions, so nodes cannot undo each other's work. Leaves alone what an operator has dropped or disabled.
  */
-public final class TriggerWidening {
-
-    private final OpenDefinition context;
-    private final AnalyzedDefinition plan;
-    private final Sql sql;
-
-    public TriggerWidening(OpenDefinition context, AnalyzedDefinition plan) {
-        this.context = context;
-        this.plan = plan;
-        this.sql = context.sql();
-    }
+public record TriggerWidening(OpenDefinition context, AnalyzedDefinition plan) {
 
     /** Returns false if a table was busy or the role lacks a privilege. The status then keeps showing the trigger's fault. */
     public boolean run() {
@@ -52,8 +42,8 @@ public final class TriggerWidening {
     private boolean awaitOtherInstaller(TriggerScript table) {
         try {
             context.callOnce(tx -> {
-                Sql.script(tx, sql.get("trigger/extend-lock-wait"));
-                Sql.run(tx, sql.get("trigger/lock"), table.function());
+                Sql.script(tx, context.sql().get("trigger/extend-lock-wait"));
+                context.sql().execute(tx, "trigger/lock", table.function());
                 return true;
             });
             return !context.callOnce(tx -> isOutdated(tx, table));
@@ -73,10 +63,10 @@ public final class TriggerWidening {
     }
 
     private boolean isOutdated(Connection tx, TriggerScript table) throws SQLException {
-        Optional<String> fault = new CatalogReader(sql, tx).fault(table);
+        Optional<String> fault = new CatalogReader(context.sql(), tx).fault(table);
         if ((context.isAddedByMigration(table)
                         || (fault.isPresent() && context.isPrepared() && test(tx, "is-reset", context.name())))
-                && InstalledTrigger.read(sql, tx, table).isEmpty()) {
+                && InstalledTrigger.read(context.sql(), tx, table).isEmpty()) {
             return true;
         }
         return fault.isPresent()
@@ -84,7 +74,7 @@ public final class TriggerWidening {
     }
 
     private boolean widen(Connection tx, TriggerScript needed) throws SQLException {
-        Sql.run(tx, sql.get("trigger/lock"), needed.function());
+        context.sql().execute(tx, "trigger/lock", needed.function());
         if (!isOutdated(tx, needed)) {
             return false;
         }
@@ -92,27 +82,28 @@ public final class TriggerWidening {
         boolean keepsCoverage = test(tx, "can-keep-coverage", context.name(), plan.fingerprint());
         if (keepsCoverage) {
             // Precedes the table's lock, so that writers do not wait for a load.
-            Sql.run(tx, sql.get("lock-definition"), context.declaration(), context.name());
+            context.sql().execute(tx, "lock-definition", context.declaration(), context.name());
         }
         List<String> before = keepsCoverage ? coverage(tx, needed) : List.of();
         Sql.script(
                 tx,
-                InstalledTrigger.read(sql, tx, needed)
+                InstalledTrigger.read(context.sql(), tx, needed)
                         .map(function -> function.widen(needed))
                         .orElse(needed)
                         .script());
         if (keepsCoverage) {
-            Sql.run(tx, sql.get("replace-coverage"), before, coverage(tx, needed), context.name());
+            context.sql().execute(tx, "replace-coverage", before, coverage(tx, needed), context.name());
         }
         return true;
     }
 
     private List<String> coverage(Connection tx, TriggerScript table) throws SQLException {
-        return Sql.texts(tx, sql.get("read-trigger-coverage"), table.schema(), table.function());
+        return context.sql().column(tx, "read-trigger-coverage", table.schema(), table.function());
     }
 
     private boolean test(Connection tx, String statement, Object... arguments) throws SQLException {
-        return Sql.query(tx, sql.get(statement), row -> row.getBoolean(1), arguments)
+        return context.sql()
+                .rows(tx, statement, row -> row.getBoolean(1), arguments)
                 .contains(true);
     }
 }

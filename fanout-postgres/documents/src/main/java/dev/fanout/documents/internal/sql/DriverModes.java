@@ -53,6 +53,6 @@ public final class DriverModes {
 
     /** Returns whether the driver writes parameters into the SQL, as with {@code preferQueryMode=simple}. */
     public static boolean inlinesParameters(Connection tx, Sql sql) throws SQLException {
-        return !Sql.texts(tx, sql.get("echo-query"), "").getFirst().contains("$1");
+        return !sql.column(tx, "echo-query", "").getFirst().contains("$1");
     }
 }

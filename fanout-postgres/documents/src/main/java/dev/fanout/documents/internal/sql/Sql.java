@@ -51,6 +51,30 @@ public final class Sql {
         return NamedSql.chain(List.of(named(name))).prepare(tx);
     }
 
+    /** Runs the query of that name with positional parameters. The static methods take SQL instead of a name. */
+    public <R> List<R> rows(Connection tx, String name, MultiResults.Reader<R> mapper, @Nullable Object... parameters)
+            throws SQLException {
+        return query(tx, get(name), mapper, parameters);
+    }
+
+    /** As {@link #rows}, for a query that always returns a row. */
+    public <R> R row(Connection tx, String name, MultiResults.Reader<R> mapper, @Nullable Object... parameters)
+            throws SQLException {
+        return rows(tx, name, mapper, parameters).getFirst();
+    }
+
+    public boolean isTrue(Connection tx, String name, @Nullable Object... parameters) throws SQLException {
+        return row(tx, name, row -> row.getBoolean(1), parameters);
+    }
+
+    public List<String> column(Connection tx, String name, @Nullable Object... parameters) throws SQLException {
+        return texts(tx, get(name), parameters);
+    }
+
+    public void execute(Connection tx, String name, @Nullable Object... parameters) throws SQLException {
+        run(tx, get(name), parameters);
+    }
+
     /** Fills a template's placeholders in one pass, so a value that looks like a placeholder stays text. */
     public String fill(String name, Map<String, String> values) {
         return PLACEHOLDER.matcher(get(name)).replaceAll(placeholder -> {

@@ -8,7 +8,6 @@ import dev.fanout.documents.internal.load.DocumentComparer;
 import dev.fanout.documents.internal.load.DocumentPublisher;
 import dev.fanout.documents.internal.load.LoadHistory;
 import dev.fanout.documents.internal.runtime.OpenDefinition;
-import dev.fanout.documents.internal.sql.Sql;
 import dev.fanout.jdbc.internal.MultiResults;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -91,7 +90,7 @@ record SweepTransaction(
 
     <R> List<R> query(String statement, MultiResults.Reader<R> mapper, @Nullable Object... arguments)
             throws SQLException {
-        return Sql.query(connection, context.sql().get("sweep/" + statement), mapper, arguments);
+        return context.sql().rows(connection, "sweep/" + statement, mapper, arguments);
     }
 
     List<String> ids(String statement, @Nullable Object... arguments) throws SQLException {
@@ -99,6 +98,6 @@ record SweepTransaction(
     }
 
     void run(String statement, @Nullable Object... arguments) throws SQLException {
-        Sql.run(connection, context.sql().get("sweep/" + statement), arguments);
+        context.sql().execute(connection, "sweep/" + statement, arguments);
     }
 }

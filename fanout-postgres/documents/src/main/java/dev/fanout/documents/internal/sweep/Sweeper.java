@@ -6,7 +6,6 @@ import dev.fanout.documents.internal.definition.Definition;
 import dev.fanout.documents.internal.load.LoadHistory;
 import dev.fanout.documents.internal.runtime.OpenDefinition;
 import dev.fanout.documents.internal.sql.Failures;
-import dev.fanout.documents.internal.sql.Sql;
 import dev.fanout.documents.internal.sweep.SweepBudget.Next;
 import dev.fanout.documents.internal.sweep.SweepTransaction.Position;
 import java.time.Duration;
@@ -104,11 +103,7 @@ public final class Sweeper {
     private void report(Throwable failure) {
         try {
             context.callOnce(tx -> {
-                Sql.run(
-                        tx,
-                        context.sql().get("sweep/record-error"),
-                        Failures.describeDocument(failure),
-                        context.name());
+                context.sql().execute(tx, "sweep/record-error", Failures.describeDocument(failure), context.name());
                 return true;
             });
         } catch (RuntimeException unreachable) {
