@@ -139,8 +139,7 @@ final class AuditCommands implements Action {
             checkOptions();
             Summary reviewed = read(session, name.value);
             if (!reviewed.repairable()) {
-                throw new CommandFailure(
-                        Exit.FAILED,
+                throw CommandFailure.failed(
                         "nothing was changed: the audit " + reviewed.name() + " only reads its store",
                         "Correct the entries yourself, or implement AuditedStore.repair and canRepair.");
             }
@@ -163,8 +162,7 @@ final class AuditCommands implements Action {
                         .note("The pass continues. Follow it with: " + session.command("audit show", audit.name()));
             }
             if (audit.repairRefusal().isPresent()) {
-                throw new CommandFailure(
-                        Exit.FAILED,
+                throw CommandFailure.failed(
                         "the repair of " + audit.name() + " did not succeed: "
                                 + audit.repairRefusal().get(),
                         review(session, audit));
@@ -197,8 +195,7 @@ final class AuditCommands implements Action {
 
         private void confirm(Session session, Summary reviewed, int cap) {
             if (reviewed.findings() > cap) {
-                throw new CommandFailure(
-                        Exit.FAILED,
+                throw CommandFailure.failed(
                         "nothing was changed: " + reviewed.name() + " has " + AuditReport.counts(reviewed)
                                 + ", and the cap is " + entries(cap),
                         "Check that the expected values are right before you raise --max. "
@@ -216,8 +213,7 @@ final class AuditCommands implements Action {
             if (now.missing() > reviewed.missing()
                     || now.different() > reviewed.different()
                     || now.excess() > reviewed.excess()) {
-                throw new CommandFailure(
-                        Exit.FAILED,
+                throw CommandFailure.failed(
                         "nothing was changed: " + now.name() + " now has " + AuditReport.counts(now),
                         review(session, now));
             }
@@ -271,8 +267,7 @@ final class AuditCommands implements Action {
         return all.stream()
                 .filter(audit -> audit.name().equals(name))
                 .findFirst()
-                .orElseThrow(() -> new CommandFailure(
-                        Exit.FAILED,
+                .orElseThrow(() -> CommandFailure.failed(
                         "there is no audit '" + name + "'",
                         "Audits: " + all.stream().map(Summary::name).toList()));
     }

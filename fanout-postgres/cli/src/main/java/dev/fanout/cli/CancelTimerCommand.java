@@ -26,8 +26,7 @@ final class CancelTimerCommand implements Action {
         String timer = "timer '" + key + "' of tenant " + tenant.orDefault();
         confirmation.require(session, "delete " + timer + ", whose events are then never appended");
         if (!cancel(session.fanout())) {
-            throw new CommandFailure(
-                    Exit.FAILED,
+            throw CommandFailure.failed(
                     timer + " has fired or does not exist",
                     "Check the key and --tenant. To list the waiting timers: " + session.command("timers"));
         }

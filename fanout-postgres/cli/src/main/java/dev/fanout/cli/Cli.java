@@ -100,14 +100,13 @@ final class Cli {
             case StoreUnavailableException _ ->
                 new CommandFailure(Exit.UNREACHABLE, message, "Repeat the command when the database is available.");
             case UnknownChildException _ ->
-                new CommandFailure(Exit.FAILED, message, "The status command lists the attached children.");
+                CommandFailure.failed(message, "The status command lists the attached children.");
             case FanoutException _, IllegalArgumentException _, IllegalStateException _ -> {
                 boolean fromServer = e.getCause() instanceof SQLException;
-                yield new CommandFailure(
-                        Exit.FAILED, message, fromServer ? "The doctor command checks the role and the server." : "");
+                yield CommandFailure.failed(
+                        message, fromServer ? "The doctor command checks the role and the server." : "");
             }
-            default ->
-                new CommandFailure(Exit.FAILED, e.toString(), "Repeat the command with --verbose for the stack trace.");
+            default -> CommandFailure.failed(e.toString(), "Repeat the command with --verbose for the stack trace.");
         };
     }
 

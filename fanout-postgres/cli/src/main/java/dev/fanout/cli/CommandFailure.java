@@ -21,6 +21,10 @@ final class CommandFailure extends RuntimeException {
         this.remedy = remedy;
     }
 
+    static CommandFailure failed(String problem, String remedy) {
+        return new CommandFailure(Exit.FAILED, problem, remedy);
+    }
+
     static CommandFailure usage(String problem, String remedy) {
         return new CommandFailure(Exit.USAGE, problem, remedy);
     }

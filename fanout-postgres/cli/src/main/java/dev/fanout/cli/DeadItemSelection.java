@@ -89,8 +89,7 @@ final class DeadItemSelection {
     Review reviewNamed(Session session) {
         Review review = review(session);
         if (review.items().isEmpty() && isPartial()) {
-            throw new CommandFailure(
-                    Exit.FAILED,
+            throw CommandFailure.failed(
                     "nothing was changed: there is no dead item " + describe(),
                     "List them: " + session.command("queue dead", queue));
         }

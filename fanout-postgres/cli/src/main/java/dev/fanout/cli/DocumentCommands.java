@@ -38,8 +38,7 @@ final class DocumentCommands {
             return all.stream()
                     .filter(status -> status.name().equals(name))
                     .findFirst()
-                    .orElseThrow(() -> new CommandFailure(
-                            Exit.FAILED,
+                    .orElseThrow(() -> CommandFailure.failed(
                             "there are no documents '" + name + "'",
                             "Definitions: "
                                     + all.stream().map(DocumentStatus::name).toList()));
@@ -192,8 +191,7 @@ final class DocumentCommands {
                             .findFirst();
             if (refresh.isPresent()) {
                 if (!refresh.get().isCancellable()) {
-                    throw new CommandFailure(
-                            Exit.FAILED,
+                    throw CommandFailure.failed(
                             subject + " has the reason " + refresh.get().reason()
                                     + ", and must finish for the documents to be right",
                             "To suspend all refreshes, run: " + session.command("pause", name + ".refresher"));

@@ -22,12 +22,8 @@ final class DocumentReport {
         all.stream()
                 .filter(status -> status.failing() > 0 || status.heldDeletions() > 0)
                 .forEach(status -> lines.add("next: " + session.command("documents show", status.name())));
-        session.output()
-                .result(
-                        Json.object(
-                                "definitions",
-                                all.stream().map(DocumentReport::json).toList()),
-                        lines);
+        List<Map<String, Object>> json = all.stream().map(DocumentReport::json).toList();
+        session.output().result(Json.object("definitions", json), lines);
     }
 
     static void show(Session session, DocumentStatus status, int limit) {

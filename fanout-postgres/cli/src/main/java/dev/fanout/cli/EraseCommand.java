@@ -51,14 +51,11 @@ final class EraseCommand implements Action {
                     "the selection is missing or ambiguous", "Give either TYPE ID, or --all with --tenant.");
         }
         if (entities == 0) {
-            throw new CommandFailure(
-                    Exit.FAILED, "tenant " + tenant.orDefault() + " has no entities", "Check --tenant.");
+            throw CommandFailure.failed("tenant " + tenant.orDefault() + " has no entities", "Check --tenant.");
         }
-        session.output()
-                .result(
-                        Json.object("tenant", tenant.orDefault(), "entities", entities),
-                        "Erased " + Text.entities(entities) + ". The children receive tombstones.");
-        return Exit.OK;
+        return session.succeed(
+                Json.object("tenant", tenant.orDefault(), "entities", entities),
+                "Erased " + Text.entities(entities) + ". The children receive tombstones.");
     }
 
     /** Says what an erasure would remove. Fails if the entity has neither events nor timers. */

@@ -63,8 +63,7 @@ final class InstanceCommands {
                     .findFirst()
                     .ifPresent(one -> lines.add("When its target is back: "
                             + session.command("queue retry" + Text.tenantOption(one.tenant()), queue, one.instance())));
-            session.output().result(Json.object("instances", json, "truncated", truncated), lines);
-            return Exit.OK;
+            return session.succeed(Json.object("instances", json, "truncated", truncated), lines);
         }
     }
 
@@ -130,18 +129,16 @@ final class InstanceCommands {
     }
 
     private static Exit report(Session session, InstanceArguments named, String key, Object value, String text) {
-        session.output()
-                .result(
-                        Json.object(
-                                "queue",
-                                named.queue,
-                                "tenant",
-                                named.tenant.orDefault(),
-                                "instance",
-                                named.instance,
-                                key,
-                                value),
-                        text);
-        return Exit.OK;
+        return session.succeed(
+                Json.object(
+                        "queue",
+                        named.queue,
+                        "tenant",
+                        named.tenant.orDefault(),
+                        "instance",
+                        named.instance,
+                        key,
+                        value),
+                text);
     }
 }

@@ -10,17 +10,7 @@ import java.util.Map;
 import java.util.function.Consumer;
 
 /** Writes results to standard output, as text or JSON, and everything else to standard error. Escapes all lines. */
-final class Output {
-
-    private final Terminal terminal;
-    private final RootCommand options;
-    private final Secrets secrets;
-
-    Output(Terminal terminal, RootCommand options, Secrets secrets) {
-        this.terminal = terminal;
-        this.options = options;
-        this.secrets = secrets;
-    }
+record Output(Terminal terminal, RootCommand options, Secrets secrets) {
 
     void result(Map<String, Object> json, String... lines) {
         result(json, List.of(lines));

@@ -370,8 +370,7 @@ final class ParkedCommands {
                     discard.messages());
             long entities = discard.request()
                     .get()
-                    .orElseThrow(() -> new CommandFailure(
-                            Exit.FAILED,
+                    .orElseThrow(() -> CommandFailure.failed(
                             "nothing was discarded: the parked events have changed since they were counted",
                             "Run the command again. If they keep changing, pause " + selection.child + " first."));
             return requested(session, selection.child, "discard", entities, "");
@@ -380,8 +379,8 @@ final class ParkedCommands {
         private Exit discardEvent(Session session, String child, EntityRef entity, long number) {
             long latest = TraceCommand.latestVersion(session, entity);
             if (number < 1 || number > latest) {
-                throw new CommandFailure(
-                        Exit.FAILED, entity + " has no version " + number, "Give a version from 1 to " + latest + ".");
+                throw CommandFailure.failed(
+                        entity + " has no version " + number, "Give a version from 1 to " + latest + ".");
             }
             String event = "version " + number + " of " + entity;
             confirmation.require(session, "discard " + event + ", which " + child + NEVER_RECEIVES);
@@ -395,8 +394,7 @@ final class ParkedCommands {
                     .orElse("");
             boolean pending = result == Children.DiscardResult.PENDING;
             if (!pending && result != Children.DiscardResult.DISCARDED) {
-                throw new CommandFailure(
-                        Exit.FAILED,
+                throw CommandFailure.failed(
                         "nothing was changed: " + event + " was not discarded",
                         DiscardRefusals.explain(result, child, number) + inRebuild);
             }

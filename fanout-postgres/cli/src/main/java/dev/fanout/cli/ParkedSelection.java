@@ -170,17 +170,14 @@ final class ParkedSelection {
         String message = entity + " is not parked in " + child;
         return DeliveryTrace.read(session.fanout().inspect(), entity).stream()
                 .filter(trace -> trace.delivery().child().equals(child) && trace.isWaiting())
-                .map(trace -> new CommandFailure(
-                        Exit.FAILED,
+                .map(trace -> CommandFailure.failed(
                         message + ". Its version " + trace.nextVersion()
                                 + " is waiting or being retried. To retry it now: "
                                 + RetryCommand.command(session, child, entity),
                         "If it can never succeed, give it up: "
                                 + ParkedCommands.discardCommand(session, child, entity, trace.nextVersion())))
                 .findFirst()
-                .orElseGet(() -> new CommandFailure(
-                        Exit.FAILED,
-                        message,
-                        "Check the type, the id and --tenant: " + session.command("parked list", child)));
+                .orElseGet(() -> CommandFailure.failed(
+                        message, "Check the type, the id and --tenant: " + session.command("parked list", child)));
     }
 }

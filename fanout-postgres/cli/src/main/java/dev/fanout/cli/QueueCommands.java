@@ -64,8 +64,7 @@ final class QueueCommands {
         void requireExists(Session session) {
             if (session.fanout().queue(queue).instances(tenant.orDefault(), Integer.MAX_VALUE).stream()
                     .noneMatch(stored -> stored.spec().id().equals(instance))) {
-                throw new CommandFailure(
-                        Exit.FAILED,
+                throw CommandFailure.failed(
                         queue + " has no instance '" + instance + "' in tenant " + tenant.orDefault(),
                         "Check the id and --tenant: " + session.command("queue depths", queue));
             }
@@ -166,8 +165,7 @@ final class QueueCommands {
                                             + Text.tenantOption(row.depth().tenant()) + " --instance="
                                             + Text.shellWord(row.depth().instance()),
                                     row.queue())));
-            session.output().result(Json.object("instances", json, "truncated", truncated), lines);
-            return Exit.OK;
+            return session.succeed(Json.object("instances", json, "truncated", truncated), lines);
         }
 
         /** Returns more rows than the limit if there are more. */
@@ -306,8 +304,7 @@ final class QueueCommands {
                             "oldest",
                             group.oldest()))
                     .toList();
-            session.output().result(Json.object("items", json, "truncated", truncated, "causes", groups), lines);
-            return Exit.OK;
+            return session.succeed(Json.object("items", json, "truncated", truncated, "causes", groups), lines);
         }
 
         /** Returns more items than the limit if there are more. A review has only the first line of each cause. */
@@ -330,8 +327,7 @@ final class QueueCommands {
         if (instance == null) {
             List<Queue.Depth> depths = session.fanout().queue(queue).depths(tenant.orDefault(), Integer.MAX_VALUE);
             if (depths.isEmpty()) {
-                throw new CommandFailure(
-                        Exit.FAILED,
+                throw CommandFailure.failed(
                         queue + " has no instance in tenant " + tenant.orDefault(),
                         "Check --tenant: " + session.command("queue depths", queue));
             }
@@ -366,8 +362,7 @@ final class QueueCommands {
                         "List them: " + session.command("queue dead", selection.queue));
             }
             long items = requeue(session);
-            session.output().result(selection.json(items), "Requeued " + Text.count(items, "item", "items") + ".");
-            return Exit.OK;
+            return session.succeed(selection.json(items), "Requeued " + Text.count(items, "item", "items") + ".");
         }
 
         private long requeue(Session session) {
@@ -431,11 +426,8 @@ final class QueueCommands {
                             .orElse(0L);
             Map<String, Object> json = selection.json(items);
             json.put("remaining", remaining);
-            session.output()
-                    .result(
-                            json,
-                            "Discarded " + Text.count(items, "item", "items") + ". Still dead: " + remaining + ".");
-            return Exit.OK;
+            return session.succeed(
+                    json, "Discarded " + Text.count(items, "item", "items") + ". Still dead: " + remaining + ".");
         }
     }
 
@@ -458,21 +450,11 @@ final class QueueCommands {
                                     .map(depth -> " (now " + depth.items() + " waiting and " + depth.dead() + " dead)")
                                     .orElse(""));
             boolean removed = session.fanout().queue(named.queue).remove(tenant, named.instance);
-            session.output()
-                    .result(
-                            Json.object(
-                                    "queue",
-                                    named.queue,
-                                    "tenant",
-                                    tenant,
-                                    "instance",
-                                    named.instance,
-                                    "removed",
-                                    removed),
-                            removed
-                                    ? "Removed the instance. An application that declares it will register it again."
-                                    : "The instance was already removed.");
-            return Exit.OK;
+            return session.succeed(
+                    Json.object("queue", named.queue, "tenant", tenant, "instance", named.instance, "removed", removed),
+                    removed
+                            ? "Removed the instance. An application that declares it will register it again."
+                            : "The instance was already removed.");
         }
     }
 }

@@ -43,8 +43,7 @@ final class RateCommands {
 
         Target target() {
             if ((rebuild ? 1 : 0) + (eachInstance ? 1 : 0) + (instance != null ? 1 : 0) > 1) {
-                throw new CommandFailure(
-                        Exit.USAGE,
+                throw CommandFailure.usage(
                         "the options name more than one limit",
                         "Give one of --rebuild, --instance and --each-instance.");
             }
@@ -52,8 +51,7 @@ final class RateCommands {
                 return Target.ofInstance(child, tenant.orDefault(), instance);
             }
             if (tenant.given != null) {
-                throw new CommandFailure(
-                        Exit.USAGE, "only an instance has a tenant", "Add --instance, or remove --tenant.");
+                throw CommandFailure.usage("only an instance has a tenant", "Add --instance, or remove --tenant.");
             }
             return rebuild
                     ? Target.ofRebuild(child)

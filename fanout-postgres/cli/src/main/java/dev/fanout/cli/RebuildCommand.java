@@ -128,8 +128,7 @@ final class RebuildCommand implements Action {
         boolean accepted = acceptFewerRows && acceptInRunningRebuild(session, rebuilds);
         Rebuild rebuild = follow || accepted
                 ? rebuilds.latest(child)
-                        .orElseThrow(() -> new CommandFailure(
-                                Exit.FAILED,
+                        .orElseThrow(() -> CommandFailure.failed(
                                 child + " has never been rebuilt",
                                 "To start a rebuild: " + session.command("rebuild", child)))
                 : start(session, rebuilds);

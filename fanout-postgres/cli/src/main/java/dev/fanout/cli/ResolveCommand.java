@@ -36,7 +36,7 @@ final class ResolveCommand implements Action {
     @Override
     public Exit run(Session session) {
         if (all == (subject != null)) {
-            throw new CommandFailure(Exit.USAGE, "pass either SUBJECT or --all", "See: fanout resolve --help");
+            throw CommandFailure.usage("pass either SUBJECT or --all", "See: fanout resolve --help");
         }
         Fanout<?> fanout = session.fanout();
         List<String> subjects =
@@ -47,8 +47,7 @@ final class ResolveCommand implements Action {
                     Json.object("kind", kind, "subjects", subjects), "There is no problem " + kind + ".");
         }
         if (subjects.isEmpty()) {
-            throw new CommandFailure(
-                    Exit.FAILED,
+            throw CommandFailure.failed(
                     "there is no problem " + name,
                     "Pass the diagnosis and the subject from: " + session.command("status --json"));
         }
@@ -59,8 +58,7 @@ final class ResolveCommand implements Action {
                 .filter(problem -> subjects.contains(problem.subject()))
                 .findFirst();
         if (remaining.isPresent()) {
-            throw new CommandFailure(
-                    Exit.FAILED,
+            throw CommandFailure.failed(
                     kind + " of " + remaining.get().subject() + " lasts as long as its cause",
                     remaining.get().remedy());
         }

@@ -39,8 +39,7 @@ final class RetryCommand implements Action {
         String warning = EngineAccess.of(children).requeueWarning(child, entity);
         String trace = session.command("trace" + Text.tenantOption(entity.tenant()), type, id);
         if (session.isQueue(child) && children.parked(child, entity).isEmpty()) {
-            throw new CommandFailure(
-                    Exit.FAILED,
+            throw CommandFailure.failed(
                     child + " is a queue, whose items are retried by instance",
                     "Run: " + session.command("queue retry" + Text.tenantOption(entity.tenant()), child, "INSTANCE")
                             + " (for dead items: queue requeue). To find the instance: " + trace);
@@ -56,10 +55,8 @@ final class RetryCommand implements Action {
                 || children.parked(child, entity).isPresent();
         if (!waits) {
             TraceCommand.latestVersion(session, entity);
-            throw new CommandFailure(
-                    Exit.FAILED,
-                    "no event of " + entity + " waits for " + child,
-                    "Check the type, the id and --tenant: " + trace);
+            throw CommandFailure.failed(
+                    "no event of " + entity + " waits for " + child, "Check the type, the id and --tenant: " + trace);
         }
         children.retryNow(child, entity);
         String next = session.child(child)

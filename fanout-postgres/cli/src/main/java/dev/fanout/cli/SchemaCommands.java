@@ -12,11 +12,8 @@ final class SchemaCommands {
     private SchemaCommands() {}
 
     private static Exit current(Session session, String state) {
-        session.output()
-                .result(
-                        Json.object("schema", session.schema(), "current", true),
-                        "OK: " + session.target() + " " + state);
-        return Exit.OK;
+        return session.succeed(
+                Json.object("schema", session.schema(), "current", true), "OK: " + session.target() + " " + state);
     }
 
     @Command(name = "migrate", description = "Create the schema, or upgrade it to this release.")

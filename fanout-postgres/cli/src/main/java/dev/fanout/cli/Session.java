@@ -227,8 +227,7 @@ final class Session implements AutoCloseable {
         return streams.stream()
                 .filter(stored -> stored.name().equals(name))
                 .findFirst()
-                .orElseThrow(() -> new CommandFailure(
-                        Exit.FAILED,
+                .orElseThrow(() -> CommandFailure.failed(
                         "there is no stream '" + name + "'",
                         "Streams: "
                                 + streams.stream().map(Inspector.Stream::name).toList()));
@@ -239,8 +238,7 @@ final class Session implements AutoCloseable {
     }
 
     CommandFailure notAttached(String child) {
-        return new CommandFailure(
-                Exit.FAILED, "no child '" + child + "' is attached", "Attached children: " + attached());
+        return CommandFailure.failed("no child '" + child + "' is attached", "Attached children: " + attached());
     }
 
     /** Returns a command line to paste into a shell. It omits --url, which can hold the password. */

@@ -78,10 +78,8 @@ final class TimersCommand implements Action {
         if ((type == null) != (id == null)
                 || (type != null && key != null)
                 || (refused && (type != null || key != null || tenant.given != null))) {
-            throw new CommandFailure(
-                    Exit.USAGE,
-                    "pass TYPE and ID, or --key, or --refused without --tenant",
-                    "See: fanout timers --help");
+            throw CommandFailure.usage(
+                    "pass TYPE and ID, or --key, or --refused without --tenant", "See: fanout timers --help");
         }
         if (type != null && id != null) {
             EntityRef entity = tenant.entity(type, id);

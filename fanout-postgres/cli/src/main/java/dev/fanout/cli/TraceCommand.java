@@ -62,8 +62,7 @@ final class TraceCommand implements Action {
     static long latestVersion(Session session, EntityRef entity) {
         long version = session.fanout().history(entity, 0, 1).latestVersion();
         if (version == 0) {
-            throw new CommandFailure(
-                    Exit.FAILED,
+            throw CommandFailure.failed(
                     "there is no entity " + entity,
                     "Check the type, the id and --tenant." + otherTenants(session, entity));
         }

@@ -28,12 +28,14 @@ final class Actions {
     private final Exchange exchange;
     private final Snapshot snapshot;
     private final Children<?> children;
+    private final Rebuilds<?> rebuilds;
 
     private Actions(String name, Exchange exchange, Snapshot snapshot) {
         this.name = name;
         this.exchange = exchange;
         this.snapshot = snapshot;
         children = exchange.fanout().children();
+        rebuilds = exchange.fanout().rebuilds();
     }
 
     static Action parse(String name, Exchange exchange, Snapshot snapshot) {
@@ -148,7 +150,7 @@ final class Actions {
                         EngineAccess.of(exchange.fanout().inspect()).hasGenerations(child));
         return onChild(" options=" + options, confirmation, Result.REBUILDING, () -> {
             try {
-                exchange.fanout().rebuilds().request(child, REBUILD_TIMEOUT, options.toArray(Rebuilds.Option[]::new));
+                rebuilds.request(child, REBUILD_TIMEOUT, options.toArray(Rebuilds.Option[]::new));
             } catch (StartRefusedException refused) {
                 throw new Refusal(
                         409, "The rebuild was refused", inTheFormsWords(String.valueOf(refused.getMessage())));
@@ -185,20 +187,11 @@ final class Actions {
                 "Cancelling a rebuild in place leaves the store incomplete until the next rebuild. Cancelling a"
                         + " blue/green rebuild or a drill leaves the handler unchanged.",
                 "Cancel the rebuild");
-        return onChild(
-                "",
-                confirmation,
-                Result.CANCELLED,
-                () -> count(exchange.fanout().rebuilds().cancel(child)));
+        return onChild("", confirmation, Result.CANCELLED, () -> count(rebuilds.cancel(child)));
     }
 
     private String rowCounts(String child) {
-        return exchange
-                .fanout()
-                .rebuilds()
-                .latest(child)
-                .filter(rebuild -> !rebuild.state().isOver())
-                .stream()
+        return rebuilds.latest(child).filter(rebuild -> !rebuild.state().isOver()).stream()
                 .flatMap(rebuild -> rebuild.tables().stream())
                 .map(Rebuild.Table::toString)
                 .collect(Collectors.joining("\n"));
@@ -211,11 +204,7 @@ final class Actions {
                 "The rows of the copies replace all live rows, and any that the copies lack are lost. This cannot be undone.",
                 "Accept fewer rows");
         confirmation.with("example", rowCounts(child));
-        return onChild(
-                "",
-                confirmation,
-                Result.FORCED,
-                () -> count(exchange.fanout().rebuilds().acceptFewerRows(child)));
+        return onChild("", confirmation, Result.FORCED, () -> count(rebuilds.acceptFewerRows(child)));
     }
 
     private Action forceSwitch() {
@@ -230,11 +219,7 @@ final class Actions {
                         + " This cannot be undone.",
                 "Force the switch");
         confirmation.with("example", counts);
-        return onChild(
-                "",
-                confirmation,
-                Result.FORCED,
-                () -> count(exchange.fanout().rebuilds().forceSwitch(child)));
+        return onChild("", confirmation, Result.FORCED, () -> count(rebuilds.forceSwitch(child)));
     }
 
     private Action onChild(String target, @Nullable Page confirmation, Result result, Supplier<Long> change) {

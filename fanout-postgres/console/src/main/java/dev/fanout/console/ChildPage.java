@@ -81,11 +81,7 @@ final class ChildPage {
                                         .with("cause", failure.cause())
                                         .with("at", Formats.time(failure.at()))))
                 .withList("retried", retried())
-                .withList(
-                        "partitions",
-                        child.partitions().stream()
-                                .map(partition -> partition(partition, problems))
-                                .toList());
+                .withRows("partitions", child.partitions(), partition -> partition(partition, problems));
         if (attached) {
             model.with("fallbacks", FallbackList.model(exchange, name));
             model.with("depth", child.child().kind() == Inspector.Kind.QUEUE ? QueuePages.depth(exchange, name) : null);
@@ -157,15 +153,12 @@ final class ChildPage {
         List<ParkedCause> causes = EngineAccess.of(children).parkedCauses(name, MAX_CAUSES + 1);
         Function<ParkedEntity, ParkedOutlook> outlooks =
                 EngineAccess.of(children).outlooksOf(name, null, page.entities());
-        model.withList(
-                        "causes",
-                        causes.stream().limit(MAX_CAUSES).map(this::cause).toList())
+        model.withRows("causes", causes, MAX_CAUSES, this::cause)
                 .with("moreCauses", causes.size() > MAX_CAUSES ? MAX_CAUSES : 0)
-                .withList(
+                .withRows(
                         "entities",
-                        page.entities().stream()
-                                .map(parked -> parkedRow(exchange, name, parked, outlooks.apply(parked)))
-                                .toList())
+                        page.entities(),
+                        parked -> parkedRow(exchange, name, parked, outlooks.apply(parked)))
                 .with("filtered", !cause.isEmpty())
                 .with("searchUrl", exchange.url("/parked", "child", name))
                 .with("allUrl", pageUrl("", ""))
@@ -246,12 +239,7 @@ final class ChildPage {
         List<RateLimits.Limit> limits = exchange.fanout().rateLimits().list().stream()
                 .filter(limit -> limit.target().child().equals(ChildSummary.declaredName(name)))
                 .toList();
-        model.withList(
-                        "rateLimits",
-                        limits.stream()
-                                .limit(MAX_RATE_LIMITS)
-                                .map(ChildPage::rateLimit)
-                                .toList())
+        model.withRows("rateLimits", limits, MAX_RATE_LIMITS, ChildPage::rateLimit)
                 .with("moreRateLimits", Math.max(0, limits.size() - MAX_RATE_LIMITS));
     }
 

@@ -16,9 +16,7 @@ import java.net.URI;
 import java.net.URLDecoder;
 import java.net.URLEncoder;
 import java.security.MessageDigest;
-import java.security.SecureRandom;
 import java.util.Arrays;
-import java.util.Base64;
 import java.util.HashMap;
 import java.util.Locale;
 import java.util.Map;
@@ -43,7 +41,6 @@ public final class ConsoleServer implements AutoCloseable {
     private static final String BEARER = "Bearer ";
     private static final int MAX_BODY_BYTES = 64 * 1024;
     private static final int THREADS = 6;
-    private static final SecureRandom RANDOM = new SecureRandom();
 
     /** Accepts any port, because the local end of a tunnel need not have this server's port. */
     private static final Pattern LOOPBACK_HOST =
@@ -67,7 +64,7 @@ public final class ConsoleServer implements AutoCloseable {
     private final ExecutorService executor;
 
     /** Browsers send a cookie to every port of its host, so the cookie must not reveal a token that outlives the server. */
-    private final String session = randomSecret();
+    private final String session = Csrf.randomSecret();
 
     private ConsoleServer(Console console, String token, HttpServer server) {
         this.console = console;
@@ -105,7 +102,7 @@ public final class ConsoleServer implements AutoCloseable {
                             + "): choose another port, or 0 for any free port",
                     e);
         }
-        ConsoleServer started = new ConsoleServer(console, token == null ? randomSecret() : token, server);
+        ConsoleServer started = new ConsoleServer(console, token == null ? Csrf.randomSecret() : token, server);
         server.setExecutor(started.executor);
         server.createContext("/", started::serve);
         server.start();
@@ -244,11 +241,5 @@ public final class ConsoleServer implements AutoCloseable {
             headers.put("WWW-Authenticate", "Bearer realm=\"fanout\"");
         }
         return new Response(status, headers, ERROR_PAGE.formatted(title, html).getBytes(UTF_8));
-    }
-
-    private static String randomSecret() {
-        byte[] bytes = new byte[32];
-        RANDOM.nextBytes(bytes);
-        return Base64.getUrlEncoder().withoutPadding().encodeToString(bytes);
     }
 }

@@ -33,7 +33,7 @@ final class Csrf {
         this.request = request;
         cookieName = request.secure() ? "__Host-fanout_csrf" : "fanout_csrf";
         received = cookie(request, cookieName);
-        token = received == null ? generate() : received;
+        token = received == null ? randomSecret() : received;
     }
 
     String token() {
@@ -96,7 +96,8 @@ final class Csrf {
         return null;
     }
 
-    private static String generate() {
+    /** Returns 256 random bits as text that a URL or a cookie can hold. */
+    static String randomSecret() {
         byte[] bytes = new byte[32];
         RANDOM.nextBytes(bytes);
         return Base64.getUrlEncoder().withoutPadding().encodeToString(bytes);

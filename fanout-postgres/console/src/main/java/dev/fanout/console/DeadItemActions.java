@@ -73,9 +73,7 @@ record DeadItemActions(String name, Exchange exchange, String child) {
     }
 
     private static Refusal changed() {
-        return new Refusal(
-                409,
-                "The request was refused",
+        return Refusal.conflict(
                 "The dead items have changed since they were counted. Nothing was changed. Review them again.");
     }
 
@@ -103,13 +101,8 @@ record DeadItemActions(String name, Exchange exchange, String child) {
                         Stream.of("until", until, "items", Integer.toString(count)))
                 .toArray(String[]::new);
         String label = discards ? "Discard" : "Requeue";
-        Model model = new Model()
-                .with("warning", warning)
-                .with("label", label)
-                .with("example", String.join("\n", review.messages()))
-                .with("rebuild", false)
-                .with("url", exchange.url("/actions/" + name, query))
-                .with("back", back);
-        return new Page("confirm", label + " " + items + " of " + child + "?", 0, model);
+        String question = label + " " + items + " of " + child + "?";
+        return Page.confirmation(question, warning, label, exchange.url("/actions/" + name, query), back)
+                .with("example", String.join("\n", review.messages()));
     }
 }

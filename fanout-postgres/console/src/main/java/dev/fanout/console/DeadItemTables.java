@@ -39,13 +39,11 @@ record DeadItemTables(Exchange exchange, String queue, String tenant, String ins
                 .with("queue", queue)
                 .with("whole", whole)
                 .with("requeueAll", button("Requeue all…", "requeue-dead", "scope", "all"))
-                .withList(
-                        "causes",
-                        causes.stream().limit(MAX_CAUSES).map(this::cause).toList())
+                .withRows("causes", causes, MAX_CAUSES, this::cause)
                 .with("moreCauses", causes.size() > MAX_CAUSES ? MAX_CAUSES : 0)
                 .with("readLimit", all.truncated() ? (long) DeadItemOperations.MAX_ITEMS : 0)
                 .with("allUrl", cause.isEmpty() ? "" : url(""))
-                .withList("items", items.stream().map(this::item).toList())
+                .withRows("items", items, this::item)
                 .with("cutAt", chosen.items().size() > ROWS ? ROWS : 0);
     }
 

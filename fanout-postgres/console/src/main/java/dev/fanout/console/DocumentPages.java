@@ -108,23 +108,13 @@ final class DocumentPages {
         Inspector inspector = exchange.fanout().inspect();
         List<DocumentWatch> watches = EngineAccess.of(inspector).documentWatches(name);
         Model model = summary()
-                .withList(
+                .withRows(
                         "problems",
-                        problems.stream()
-                                .map(problem ->
-                                        isOwn(problem) ? Problems.model(problem) : Problems.linked(exchange, problem))
-                                .toList())
-                .withList(
-                        "refreshes",
-                        inspector.documentRefreshes(name, MAX_ROWS).stream()
-                                .map(this::row)
-                                .toList())
-                .withList(
-                        "failures",
-                        EngineAccess.of(inspector).documentFailures(name, MAX_ROWS).stream()
-                                .map(this::row)
-                                .toList())
-                .withList("watches", watches.stream().map(this::row).toList())
+                        problems,
+                        problem -> isOwn(problem) ? Problems.model(problem) : Problems.linked(exchange, problem))
+                .withRows("refreshes", inspector.documentRefreshes(name, MAX_ROWS), this::row)
+                .withRows("failures", EngineAccess.of(inspector).documentFailures(name, MAX_ROWS), this::row)
+                .withRows("watches", watches, this::row)
                 .with(
                         "indexes",
                         watches.stream()

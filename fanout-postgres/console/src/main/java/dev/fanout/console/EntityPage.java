@@ -56,11 +56,7 @@ final class EntityPage {
                     .with("prunedBefore", bounds.isPruned() ? bounds.oldestVersion() : 0)
                     .with("payloadsHidden", !exchange.showPayloads())
                     .withList("events", events)
-                    .withList(
-                            "deliveries",
-                            deliveries.stream()
-                                    .map(trace -> delivery(exchange, snapshot, entity, trace))
-                                    .toList())
+                    .withRows("deliveries", deliveries, trace -> delivery(exchange, snapshot, entity, trace))
                     .with("newestUrl", last < bounds.latestVersion() ? url(exchange, entity, "") : "")
                     .with(
                             "olderUrl",
@@ -149,9 +145,7 @@ final class EntityPage {
                 .with("child", delivery.child())
                 .with("url", exchange.childUrl(delivery.child()))
                 .with("badge", badge.model())
-                .withList(
-                        "outcomes",
-                        trace.current().stream().map(EntityPage::outcome).toList())
+                .withRows("outcomes", trace.current(), EntityPage::outcome)
                 .with("noItem", trace.hasNoItem())
                 .with("queueUrl", trace.queue() ? exchange.url("/queues", "name", delivery.child()) : "")
                 .with("excluded", delivery.state() == Inspector.Delivery.State.EXCLUDED && !trace.isCaughtUp())

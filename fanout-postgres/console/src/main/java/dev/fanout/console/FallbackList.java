@@ -34,12 +34,7 @@ final class FallbackList {
         String total = Formats.count(Math.min(found.count(), MAX_COUNT), "event", "events");
         return new Model()
                 .with("total", found.count() > MAX_COUNT ? "Over " + total : total)
-                .withList(
-                        "rows",
-                        page.stream()
-                                .limit(PAGE_SIZE)
-                                .map(one -> row(exchange, one))
-                                .toList())
+                .withRows("rows", page, PAGE_SIZE, one -> row(exchange, one))
                 .with("paged", more || entityNo > 0)
                 .with("newestUrl", entityNo > 0 ? exchange.childUrl(handler) + "#fallbacks" : "")
                 .with(

@@ -2,10 +2,12 @@
 package dev.fanout.console;
 
 import com.samskivert.mustache.Mustache;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** The named values that a template reads. An absent value is stored as an empty string, which sections treat as false. */
@@ -22,6 +24,15 @@ final class Model implements Mustache.CustomContext {
     /** Adds a list, and the flag {@code <name>?} for whether it has elements. */
     Model withList(String name, List<?> list) {
         return with(name, list).with(name + "?", !list.isEmpty());
+    }
+
+    /** Adds a list as {@link #withList} does, with one row for each item. */
+    <T> Model withRows(String name, Collection<T> items, Function<T, Model> row) {
+        return withRows(name, items, items.size(), row);
+    }
+
+    <T> Model withRows(String name, Collection<T> items, int limit, Function<T, Model> row) {
+        return withList(name, items.stream().limit(limit).map(row).toList());
     }
 
     @Override

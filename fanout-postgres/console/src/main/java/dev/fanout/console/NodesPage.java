@@ -27,9 +27,8 @@ final class NodesPage {
                 .flatMapToInt(one -> one.node().schemaVersion().stream())
                 .distinct()
                 .count();
-        Model model = new Model()
-                .withList("nodes", nodes.stream().map(one -> row(exchange, one)).toList())
-                .with("mixed", versions > 1);
+        Model model =
+                new Model().withRows("nodes", nodes, one -> row(exchange, one)).with("mixed", versions > 1);
         return new Page("nodes", "Nodes", 2, model);
     }
 
@@ -62,14 +61,13 @@ final class NodesPage {
                 .with("silence", observed.state() == NodeLiveness.State.DEAD ? observed.silence() : "")
                 .with("version", node.schemaVersion().orElse(0))
                 .with("lanes", numbers(lanes))
-                .withList(
+                .withRows(
                         "owned",
-                        partitions.entrySet().stream()
-                                .map(child -> new Model()
-                                        .with("child", child.getKey())
-                                        .with("url", exchange.childUrl(child.getKey()))
-                                        .with("partitions", numbers(child.getValue())))
-                                .toList())
+                        partitions.entrySet(),
+                        child -> new Model()
+                                .with("child", child.getKey())
+                                .with("url", exchange.childUrl(child.getKey()))
+                                .with("partitions", numbers(child.getValue())))
                 .with(
                         "standby",
                         node.children().stream()

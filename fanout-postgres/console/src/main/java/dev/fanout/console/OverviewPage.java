@@ -60,6 +60,7 @@ final class OverviewPage {
         long lag = snapshot.status().waiting()
                 + children.stream().mapToLong(child -> child.lag().events()).sum();
         long parked = children.stream().mapToLong(ChildSummary::parked).sum();
+        long parkedIn = children.stream().filter(child -> child.parked() > 0).count();
         Model model = new Model()
                 .withList("problems", problems.subList(0, shown))
                 .withList("moreProblems", problems.subList(shown, problems.size()))
@@ -70,14 +71,7 @@ final class OverviewPage {
                 .with("lagUnit", lag == 1 ? "event" : "events")
                 .with("parked", parked)
                 .with("parkedUnit", parked == 1 ? "event" : "events")
-                .with(
-                        "parkedIn",
-                        Formats.count(
-                                children.stream()
-                                        .filter(child -> child.parked() > 0)
-                                        .count(),
-                                "child",
-                                "children"))
+                .with("parkedIn", Formats.count(parkedIn, "child", "children"))
                 .with("nodes", snapshot.topology().nodes().size())
                 .with(
                         "nodeNames",
@@ -167,7 +161,7 @@ final class OverviewPage {
         model.with(
                         "diskTotal",
                         Units.bytes(sizes.stream().mapToLong(TableSize::bytes).sum()))
-                .withList("tables", sizes.stream().map(OverviewPage::tableRow).toList());
+                .withRows("tables", sizes, OverviewPage::tableRow);
     }
 
     /** A locked table must not hide the rest of the page. */

@@ -50,11 +50,10 @@ final class ParkedSearchPage {
                 .with("id", id)
                 .with("cause", cause)
                 .with("searched", !(child + tenant + id + cause).isEmpty())
-                .withList(
+                .withRows(
                         "children",
-                        names.stream()
-                                .map(name -> new Model().with("name", name).with("chosen", name.equals(child)))
-                                .toList())
+                        names,
+                        name -> new Model().with("name", name).with("chosen", name.equals(child)))
                 .withList("entities", rows)
                 .with("firstUrl", firstUrl)
                 .with("nextUrl", nextUrl)

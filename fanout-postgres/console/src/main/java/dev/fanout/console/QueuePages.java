@@ -50,11 +50,7 @@ final class QueuePages {
                 .with("onlyQueue", exchange.optional("name"))
                 .with("search", search)
                 .with("allTenantsUrl", exchange.url("/queues", "name", exchange.optional("name")))
-                .withList(
-                        "queues",
-                        queues.stream()
-                                .map(queue -> depths(exchange, queue.name(), search))
-                                .toList());
+                .withRows("queues", queues, queue -> depths(exchange, queue.name(), search));
         return new Page("queues", "Queues", REFRESH_SECONDS, model);
     }
 
@@ -94,35 +90,21 @@ final class QueuePages {
         }
         // "Requeue all" covers every tenant, so it must not appear above the results of a search.
         Model dead = after.isEmpty() && search.isEmpty() ? new DeadItemTables(exchange, name, "", "").model() : null;
+        long items = rows.stream().mapToLong(row -> row.depth().items()).sum();
+        long deadItems = rows.stream().mapToLong(row -> row.depth().dead()).sum();
+        String totals = Formats.count(rows.size(), "instance", "instances") + " · "
+                + Formats.count(items, "item", "items") + " · " + Formats.number(deadItems) + " dead";
+        rows.sort(WORST_FIRST);
         return new Model()
                 .with("name", name)
                 .with("childUrl", exchange.childUrl(name))
-                .with(
-                        "totals",
-                        Formats.count(rows.size(), "instance", "instances") + " · "
-                                + Formats.count(
-                                        rows.stream()
-                                                .mapToLong(row -> row.depth().items())
-                                                .sum(),
-                                        "item",
-                                        "items")
-                                + " · "
-                                + Formats.number(rows.stream()
-                                        .mapToLong(row -> row.depth().dead())
-                                        .sum()) + " dead")
-                .withList(
-                        "rows",
-                        rows.stream()
-                                .sorted(WORST_FIRST)
-                                .limit(ROWS)
-                                .map(row -> row(exchange, name, row))
-                                .toList())
-                .withList(
+                .with("totals", totals)
+                .withRows("rows", rows, ROWS, row -> row(exchange, name, row))
+                .withRows(
                         "statuses",
-                        statuses.values().stream()
-                                .limit(after.isEmpty() ? ROWS : 0)
-                                .map(status -> status(exchange, name, status))
-                                .toList())
+                        statuses.values(),
+                        after.isEmpty() ? ROWS : 0,
+                        status -> status(exchange, name, status))
                 .with("statusesCutAt", statuses.size() > ROWS ? ROWS : 0)
                 .with("deadItems", dead)
                 .with("cutAt", rows.size() > ROWS ? ROWS : 0)
@@ -251,13 +233,12 @@ final class QueuePages {
                                 .toList())
                 .with("depth", EngineAccess.of(queue).depth(tenant, id).map(QueuePages::describe))
                 .with("deadItems", new DeadItemTables(exchange, name, tenant, id).model())
-                .withList(
+                .withRows(
                         "parked",
-                        parked.stream()
-                                .limit(ROWS)
-                                .map(entity -> parked(exchange, entity)
-                                        .with("next", outlooks.apply(entity).describe()))
-                                .toList())
+                        parked,
+                        ROWS,
+                        entity -> parked(exchange, entity)
+                                .with("next", outlooks.apply(entity).describe()))
                 .with("parkedCutAt", parked.size() > ROWS ? ROWS : 0)
                 .with("requeueParked", exchange.bulkButton("Requeue all", "requeue-parked", target));
         return new Page("queue", name + " " + id, REFRESH_SECONDS, model);

@@ -93,15 +93,14 @@ final class RebuildCard {
                 .with("total", total)
                 .with("applied", rebuild.applied())
                 .with("ignoredAppends", Optional.of(rebuild.ignoredAppends()).filter(count -> count > 0))
-                .withList(
+                .withRows(
                         "tables",
-                        rebuild.tables().stream()
-                                .map(table -> new Model()
-                                        .with("name", table.name())
-                                        .with("replaced", rebuild.state() == Rebuild.State.DONE)
-                                        .with("liveRows", table.liveRows())
-                                        .with("copyRows", table.copyRows()))
-                                .toList())
+                        rebuild.tables(),
+                        table -> new Model()
+                                .with("name", table.name())
+                                .with("replaced", rebuild.state() == Rebuild.State.DONE)
+                                .with("liveRows", table.liveRows())
+                                .with("copyRows", table.copyRows()))
                 .with("remaining", rebuild.progress().remaining().filter(time -> !over && !time.isZero()))
                 .with("ended", rebuild.ended().map(Formats::time))
                 .with("cause", rebuild.cause());
