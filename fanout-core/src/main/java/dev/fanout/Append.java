@@ -10,6 +10,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -117,9 +118,7 @@ public final class Append {
         if (version < 0) {
             throw new IllegalArgumentException("expecting version " + version + ": versions start at 0 (absent)");
         }
-        Draft draft = new Draft(this);
-        draft.expecting = OptionalLong.of(version);
-        return new Append(draft);
+        return with(draft -> draft.expecting = OptionalLong.of(version));
     }
 
     /**
@@ -134,9 +133,7 @@ public final class Append {
      */
     @CheckReturnValue
     public Append sourceVersion(long version) {
-        Draft draft = new Draft(this);
-        draft.sourceVersion = OptionalLong.of(version);
-        return new Append(draft);
+        return with(draft -> draft.sourceVersion = OptionalLong.of(version));
     }
 
     /**
@@ -266,9 +263,7 @@ public final class Append {
             throw new IllegalArgumentException(
                     "header " + name + " is reserved for erased events: call Fanout.erase, or use another name");
         }
-        Draft draft = new Draft(this);
-        draft.headers.put(name, value);
-        return new Append(draft);
+        return with(draft -> draft.headers.put(name, value));
     }
 
     /**
@@ -294,9 +289,7 @@ public final class Append {
      */
     @CheckReturnValue
     public Append key(String key) {
-        Draft draft = new Draft(this);
-        draft.key = Optional.of(Names.checkText("idempotency key", key, MAX_KEY));
-        return new Append(draft);
+        return with(draft -> draft.key = Optional.of(Names.checkText("idempotency key", key, MAX_KEY)));
     }
 
     /**
@@ -329,9 +322,7 @@ public final class Append {
      */
     @CheckReturnValue
     public Append historyOnly() {
-        Draft draft = new Draft(this);
-        draft.historyOnly = true;
-        return new Append(draft);
+        return with(draft -> draft.historyOnly = true);
     }
 
     /** {@return the target entity} */
@@ -409,14 +400,17 @@ public final class Append {
     }
 
     private Append withState(Content content) {
-        Draft draft = new Draft(this);
-        draft.state = Optional.of(content);
-        return new Append(draft);
+        return with(draft -> draft.state = Optional.of(content));
     }
 
     private Append withEvent(String type, Content payload, boolean deleted) {
+        return with(
+                draft -> draft.events.add(new NewEvent(Names.checkPrintable("event type", type), payload, deleted)));
+    }
+
+    private Append with(Consumer<Draft> change) {
         Draft draft = new Draft(this);
-        draft.events.add(new NewEvent(Names.checkPrintable("event type", type), payload, deleted));
+        change.accept(draft);
         return new Append(draft);
     }
 

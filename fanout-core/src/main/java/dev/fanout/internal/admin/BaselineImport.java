@@ -13,7 +13,6 @@ import dev.fanout.VersionConflictException;
 import dev.fanout.internal.engine.Engine;
 import dev.fanout.internal.store.Appends;
 import dev.fanout.internal.store.History;
-import dev.fanout.internal.store.Platform;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -30,17 +29,13 @@ import org.jspecify.annotations.Nullable;
  * events. Concurrent imports of the same name take turns, because each expects the version that it last saw.
  *
  * @param <T> the store's transaction handle
+ * @param name the entity under which progress is stored
  */
-public final class BaselineImport<T> {
+public record BaselineImport<T>(
+        Engine<T> engine, EntityRef name, Baseline<T> rows, BiConsumer<T, List<Append>> append) {
 
     static final String TYPE = History.BASELINE_TYPE;
     private static final int ROWS = 500;
-
-    private final Engine<T> engine;
-    private final EntityRef name;
-    private final Baseline<T> rows;
-    private final BiConsumer<T, List<Append>> append;
-    private final Platform platform;
 
     /**
      * The stored progress.
@@ -62,19 +57,6 @@ public final class BaselineImport<T> {
                     Long.parseLong(headers.getOrDefault("nanos", "0")),
                     headers.containsKey("over"));
         }
-    }
-
-    /**
-     * Creates an import.
-     *
-     * @param name the key under which progress is stored
-     */
-    public BaselineImport(Engine<T> engine, String name, Baseline<T> rows, BiConsumer<T, List<Append>> append) {
-        this.engine = engine;
-        this.name = EntityRef.of(TYPE, name);
-        this.rows = rows;
-        this.append = append;
-        this.platform = engine.store().platform();
     }
 
     /**
@@ -111,7 +93,7 @@ public final class BaselineImport<T> {
     }
 
     private ImportPosition next(T tx, ImportPosition from) throws Exception {
-        long begun = platform.nanoTime();
+        long begun = engine.store().platform().nanoTime();
         long total = from.version() == 0 ? rows.count(tx) : from.total();
         List<Row> some = read(tx, from.after());
         String after = some.isEmpty() ? from.after() : some.getLast().key();
@@ -125,7 +107,7 @@ public final class BaselineImport<T> {
                 after,
                 from.done() + some.size(),
                 total,
-                from.nanos() + platform.nanoTime() - begun,
+                from.nanos() + engine.store().platform().nanoTime() - begun,
                 some.isEmpty());
         List<Append> batch = new ArrayList<>();
         some.forEach(row -> batch.add(row.append()));

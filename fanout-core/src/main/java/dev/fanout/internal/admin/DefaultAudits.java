@@ -11,13 +11,7 @@ import java.util.Objects;
 import java.util.Optional;
 
 /** Implements {@link Audits} on the stored state. */
-public final class DefaultAudits implements Audits {
-
-    private final Engine<?> engine;
-
-    public DefaultAudits(Engine<?> engine) {
-        this.engine = engine;
-    }
+public record DefaultAudits(Engine<?> engine) implements Audits {
 
     @Override
     public List<Summary> list() {

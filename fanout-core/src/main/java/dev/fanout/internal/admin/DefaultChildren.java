@@ -51,29 +51,14 @@ import org.jspecify.annotations.Nullable;
  *
  * @param <T> the store's transaction handle
  */
-public final class DefaultChildren<T> implements Children<T>, ParkedOperations {
+public record DefaultChildren<T>(Engine<T> engine, UnaryOperator<ChildSpec<T>> beforeAttach)
+        implements Children<T>, ParkedOperations {
 
     private static final int DEFAULT_LIST_LIMIT = 1_000;
 
-    private final Engine<T> engine;
-    private final UnaryOperator<ChildSpec<T>> beforeAttach;
-
-    public DefaultChildren(Engine<T> engine, UnaryOperator<ChildSpec<T>> beforeAttach) {
-        this.engine = engine;
-        this.beforeAttach = beforeAttach;
-    }
-
     @Override
     public boolean attach(String child) {
-        return attach(engine.services()
-                .childRegistry()
-                .find(Objects.requireNonNull(child, "child"))
-                .orElseThrow(() -> new UnknownChildException(
-                        child,
-                        engine.services().childRegistry().all().stream()
-                                .map(ChildSpec::name)
-                                .toList(),
-                        "in this process, whose code it needs: declare it, or attach a ChildSpec")));
+        return attach(engine.services().childRegistry().require(Objects.requireNonNull(child, "child")));
     }
 
     @Override
@@ -294,7 +279,7 @@ public final class DefaultChildren<T> implements Children<T>, ParkedOperations {
         checkSearchText(id, "id");
         checkSearchText(cause, "cause");
         return ParkedPages.read(
-                selections(), attached(child), new Selection(null, null, tenant, id, cause), from, limit);
+                engine.store().parked(), attached(child), new Selection(null, null, tenant, id, cause), from, limit);
     }
 
     private static void checkSearchText(String text, String name) {
@@ -309,8 +294,8 @@ public final class DefaultChildren<T> implements Children<T>, ParkedOperations {
         Objects.requireNonNull(until, "until");
         String key = cause == null ? null : Causes.checkKey(cause);
         Attachment attachment = attached(child);
-        List<Parked.Selected> selected = selections().select(attachment, key, null, until, Parked.UNBOUNDED);
-        long entities = selections().requestSelected(attachment, selected, Action.REQUEUE);
+        List<Parked.Selected> selected = engine.store().parked().select(attachment, key, null, until, Parked.UNBOUNDED);
+        long entities = engine.store().parked().requestSelected(attachment, selected, Action.REQUEUE);
         engine.changed();
         return entities;
     }
@@ -329,11 +314,8 @@ public final class DefaultChildren<T> implements Children<T>, ParkedOperations {
     }
 
     private ParkedReviews reviews(String child, @Nullable String cause, @Nullable EntityRef entity) {
-        return new ParkedReviews(selections(), attached(child), cause == null ? null : Causes.checkKey(cause), entity);
-    }
-
-    private Parked selections() {
-        return engine.store().parked();
+        return new ParkedReviews(
+                engine.store().parked(), attached(child), cause == null ? null : Causes.checkKey(cause), entity);
     }
 
     private long request(String child, Selection selection, Action wish) {
@@ -437,7 +419,7 @@ public final class DefaultChildren<T> implements Children<T>, ParkedOperations {
         return stored;
     }
 
-    private static UnknownChildException unknown(String child, List<Stored> all, String remedy) {
+    static UnknownChildException unknown(String child, List<Stored> all, String remedy) {
         return new UnknownChildException(
                 child, all.stream().map(stored -> stored.attachment().child()).toList(), remedy);
     }

@@ -42,17 +42,11 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Implements {@link Inspector} on an engine's store. */
-public final class DefaultInspector implements Inspector, Diagnostics, DeliveryTrace.Source {
+public record DefaultInspector(Engine<?> engine) implements Inspector, Diagnostics, DeliveryTrace.Source {
 
     private static final int QUEUE_INSTANCE_LIMIT = 1_000;
     private static final int QUEUE_ITEM_LIMIT = 100_000;
     private static final int TENANT_LIMIT = 10_000;
-
-    private final Engine<?> engine;
-
-    public DefaultInspector(Engine<?> engine) {
-        this.engine = engine;
-    }
 
     @Override
     public Topology topology() {
@@ -71,7 +65,7 @@ public final class DefaultInspector implements Inspector, Diagnostics, DeliveryT
                 children.add(new Child(
                         stored,
                         kind(attachment),
-                        target(attachment, layout),
+                        layout.target(attachment).map(Layout.Stream::name),
                         owners(stored.name(), layout, leaseOwners)));
             }
         }
@@ -225,12 +219,6 @@ public final class DefaultInspector implements Inspector, Diagnostics, DeliveryT
         };
     }
 
-    private static Optional<String> target(Attachment attachment, Layout layout) {
-        return attachment.target().isPresent()
-                ? layout.stream(attachment.target().getAsInt()).map(Layout.Stream::name)
-                : Optional.empty();
-    }
-
     /** Returns the owner's name by resource, without revoked leases. */
     static Map<String, String> leaseOwners(Survey survey) {
         Map<Long, String> names = survey.nodes().stream().collect(Collectors.toMap(Leases.Node::no, Leases.Node::name));
@@ -304,7 +292,7 @@ public final class DefaultInspector implements Inspector, Diagnostics, DeliveryT
         if (!lag.isHealthy()) {
             return lag;
         }
-        boolean queues = lag.allChildren().stream().anyMatch(child -> mayBe(child, known -> kind(known) == Kind.QUEUE))
+        boolean queues = lag.allChildren().stream().anyMatch(child -> mayBe(child, Attachment::isQueue))
                 && engine.requireOpen().claims().mayHaveErrors();
         if ((!queues && lag.allChildren().stream().noneMatch(this::mayHaveError))
                 || new ProblemFinder(engine, lag)

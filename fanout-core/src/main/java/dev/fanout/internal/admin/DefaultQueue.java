@@ -2,7 +2,6 @@
 package dev.fanout.internal.admin;
 
 import dev.fanout.ChildSpec;
-import dev.fanout.ChildSpec.Kind;
 import dev.fanout.Consumer;
 import dev.fanout.ConsumerSpec;
 import dev.fanout.EntityRef;
@@ -28,6 +27,7 @@ import dev.fanout.internal.store.Claims.DeadSelection;
 import dev.fanout.internal.store.Claims.InstanceQueue;
 import dev.fanout.internal.store.InstanceControls;
 import dev.fanout.internal.store.InstanceControls.Selection;
+import dev.fanout.internal.store.Layout;
 import dev.fanout.internal.store.Parked.Action;
 import dev.fanout.internal.store.Queues;
 import dev.fanout.internal.store.Queues.Registration;
@@ -490,7 +490,7 @@ public final class DefaultQueue implements Queue, DeadItemOperations {
     private String currentName() {
         return engine.requireOpen().attachments().all().stream()
                 .map(Attachments.Stored::attachment)
-                .filter(child -> child.kind().equals(Kind.QUEUE.name()))
+                .filter(Layout.Attachment::isQueue)
                 .filter(child ->
                         child.child().equals(name) || child.formerNames().contains(name))
                 .findFirst()
@@ -505,8 +505,7 @@ public final class DefaultQueue implements Queue, DeadItemOperations {
 
     private List<String> names() {
         return engine.requireOpen().attachments().all().stream()
-                .filter(child -> child.attachment().kind().equals(Kind.QUEUE.name())
-                        && child.state() != Attachments.State.DETACHED)
+                .filter(child -> child.attachment().isQueue() && child.state() != Attachments.State.DETACHED)
                 .map(child -> child.attachment().child())
                 .toList();
     }

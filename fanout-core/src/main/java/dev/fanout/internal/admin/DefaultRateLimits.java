@@ -1,10 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.admin;
 
-import dev.fanout.ChildSpec.Kind;
 import dev.fanout.Rate;
 import dev.fanout.RateLimits;
-import dev.fanout.UnknownChildException;
 import dev.fanout.internal.engine.Engine;
 import dev.fanout.internal.store.Attachments;
 import dev.fanout.internal.store.Attachments.Stored;
@@ -15,18 +13,12 @@ import java.util.List;
 import java.util.Objects;
 
 /** Implements {@link RateLimits}. */
-public final class DefaultRateLimits implements RateLimits {
+public record DefaultRateLimits(Engine<?> engine) implements RateLimits {
 
     private static final Comparator<Target> ORDER = Comparator.comparing(Target::child)
             .thenComparing(Target::scope)
             .thenComparing(Target::tenant)
             .thenComparing(Target::instance);
-
-    private final Engine<?> engine;
-
-    public DefaultRateLimits(Engine<?> engine) {
-        this.engine = engine;
-    }
 
     @Override
     public List<Limit> list() {
@@ -38,7 +30,7 @@ public final class DefaultRateLimits implements RateLimits {
     @Override
     public void set(Target target, Rate rate) {
         Objects.requireNonNull(rate, "rate");
-        boolean isQueue = find(target, false).attachment().kind().equals(Kind.QUEUE.name());
+        boolean isQueue = find(target, false).attachment().isQueue();
         if (isQueue != (target.scope() == Scope.INSTANCE)) {
             throw new IllegalArgumentException(target.child()
                     + (isQueue
@@ -72,12 +64,7 @@ public final class DefaultRateLimits implements RateLimits {
         return candidates.stream()
                 .filter(stored -> stored.attachment().child().equals(child))
                 .findFirst()
-                .orElseThrow(() -> new UnknownChildException(
-                        child,
-                        candidates.stream()
-                                .map(stored -> stored.attachment().child())
-                                .toList(),
-                        "that is attached: check the name"));
+                .orElseThrow(() -> DefaultChildren.unknown(child, candidates, "that is attached: check the name"));
     }
 
     private RateLimitRecords records() {

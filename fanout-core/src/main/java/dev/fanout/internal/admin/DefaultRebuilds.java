@@ -3,6 +3,7 @@ package dev.fanout.internal.admin;
 
 import dev.fanout.Append;
 import dev.fanout.Baseline;
+import dev.fanout.EntityRef;
 import dev.fanout.FanoutException;
 import dev.fanout.HistoryPolicy;
 import dev.fanout.Inspector.DocumentStatus;
@@ -11,7 +12,6 @@ import dev.fanout.Rebuild;
 import dev.fanout.Rebuilds;
 import dev.fanout.StartRefusedException;
 import dev.fanout.StoreUnavailableException;
-import dev.fanout.UnknownChildException;
 import dev.fanout.internal.engine.Engine;
 import dev.fanout.internal.rebuild.RebuildPlanner;
 import dev.fanout.internal.retention.HistoryRules;
@@ -43,28 +43,12 @@ import java.util.function.Consumer;
  * Implements {@link Rebuilds} on an engine's store.
  *
  * @param <T> the store's transaction handle
+ * @param append appends a batch by the same path as the application
  */
-public final class DefaultRebuilds<T> implements Rebuilds<T> {
+public record DefaultRebuilds<T>(Engine<T> engine, BiConsumer<T, List<Append>> append) implements Rebuilds<T> {
 
     private static final long POLL_INTERVAL = Duration.ofMillis(200).toNanos();
     private static final Duration LONGEST_REQUEST = Duration.ofDays(1);
-
-    private final Engine<T> engine;
-    private final BiConsumer<T, List<Append>> append;
-
-    /**
-     * Creates the rebuild operations.
-     *
-     * @param append appends a batch by the same path as the application
-     */
-    public DefaultRebuilds(Engine<T> engine, BiConsumer<T, List<Append>> append) {
-        this.engine = engine;
-        this.append = append;
-    }
-
-    public Engine<T> engine() {
-        return engine;
-    }
 
     @Override
     public Rebuild start(String child, Option... options) {
@@ -216,7 +200,8 @@ public final class DefaultRebuilds<T> implements Rebuilds<T> {
     public Progress importBaseline(String name, Baseline<T> rows, Consumer<? super Progress> watcher) throws Exception {
         Objects.requireNonNull(rows, "rows");
         Objects.requireNonNull(watcher, "watcher");
-        return new BaselineImport<>(engine, Objects.requireNonNull(name, "name"), rows, append).run(watcher);
+        EntityRef entity = EntityRef.of(BaselineImport.TYPE, Objects.requireNonNull(name, "name"));
+        return new BaselineImport<>(engine, entity, rows, append).run(watcher);
     }
 
     @Override
@@ -301,7 +286,7 @@ public final class DefaultRebuilds<T> implements Rebuilds<T> {
         return layout.stream(stream)
                 .orElseThrow(() -> new IllegalArgumentException("there is no stream '" + FanoutException.oneLine(stream)
                         + "'; streams: "
-                        + layout.streams().stream().map(Layout.Stream::name).toList()))
+                        + layout.streamNames()))
                 .no();
     }
 
@@ -310,10 +295,7 @@ public final class DefaultRebuilds<T> implements Rebuilds<T> {
         Storage<T> store = engine.requireOpen();
         List<Attachments.Stored> all = store.attachments().all();
         if (all.stream().noneMatch(stored -> stored.attachment().child().equals(child))) {
-            throw new UnknownChildException(
-                    child,
-                    all.stream().map(stored -> stored.attachment().child()).toList(),
-                    "in the database: check the name");
+            throw DefaultChildren.unknown(child, all, "in the database: check the name");
         }
         return store.rebuilds();
     }

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.admin;
 
-import dev.fanout.ChildSpec.Kind;
 import dev.fanout.Progress;
 import dev.fanout.Queue.State;
 import dev.fanout.Repartition;
@@ -53,17 +52,15 @@ public final class DefaultRepartition implements Repartition {
         Storage<?> store = engine.requireOpen();
         Layout layout = store.leases().survey().layout();
         Layout.Stream stored = layout.stream(wanted.name())
-                .orElseThrow(() -> new IllegalArgumentException("stream '" + wanted.name()
-                        + "' does not exist; streams: "
-                        + layout.streams().stream().map(Layout.Stream::name).toList()));
+                .orElseThrow(() -> new IllegalArgumentException(
+                        "stream '" + wanted.name() + "' does not exist; streams: " + layout.streamNames()));
         int before = stored.currentSet().size();
         if (before == 1 && wanted.partitions() > 1 && stored.partitioner() == StreamSpec.Partitioner.ENTITY) {
             checkOrder(engine, layout, stored);
         }
         if (before != wanted.partitions()) {
             layout.attachments().stream()
-                    .filter(child ->
-                            child.stream() == stored.no() && child.kind().equals(Kind.QUEUE.name()))
+                    .filter(child -> child.stream() == stored.no() && child.isQueue())
                     .forEach(queue -> checkInstances(store.queues(), queue, layout, stored));
         }
         if (store.repartitioning().repartition(wanted.name(), wanted.partitions())) {

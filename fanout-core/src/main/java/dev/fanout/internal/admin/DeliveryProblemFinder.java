@@ -166,8 +166,7 @@ final class DeliveryProblemFinder {
                     || isJoin
                     || (event.suspect()
                             && partitions.size() == 1
-                            && !Set.of("STREAM", "QUEUE")
-                                    .contains(child.attachment().kind()))) {
+                            && child.attachment().isProjection())) {
                 remedy += kind == Kind.HANGING
                         ? ""
                         : " After a fix, `" + ProblemText.retryCommand(child.name(), event) + "` retries at once.";
@@ -214,7 +213,7 @@ final class DeliveryProblemFinder {
 
     private boolean isIsolated(ChildStatus child) {
         Leases notes = store.leases();
-        return !Set.of("STREAM", "QUEUE").contains(child.attachment().kind())
+        return child.attachment().isProjection()
                 && survey.leases().stream()
                         .filter(held -> held.resource().startsWith("child/" + child.name() + "/"))
                         .map(held -> new Lease(held.resource(), held.node().orElse(0), held.token()))

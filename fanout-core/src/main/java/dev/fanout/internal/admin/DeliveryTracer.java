@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.admin;
 
-import dev.fanout.ChildSpec;
 import dev.fanout.EntityRef;
 import dev.fanout.Event;
 import dev.fanout.Filter;
@@ -105,10 +104,8 @@ final class DeliveryTracer {
             Predicate<String> own = type -> filter(child).passesType(type);
             Predicate<String> takes = routed.versions().containsKey(stream.no()) ? own : forwarded.and(own);
             State state = version == 0 ? State.EXCLUDED : traceChild(stream, child, version, heldUpstream, takes);
-            if (child.target().isPresent()) {
-                boolean held = state != State.APPLIED && state != State.EXCLUDED;
-                layout.stream(child.target().getAsInt()).ifPresent(target -> traceStream(target, version, held, takes));
-            }
+            boolean held = state != State.APPLIED && state != State.EXCLUDED;
+            layout.target(child).ifPresent(target -> traceStream(target, version, held, takes));
         }
     }
 
@@ -152,7 +149,7 @@ final class DeliveryTracer {
                     && first < routed.readFrom()
                     && !routed.versions().containsKey(stream.no());
         }
-        boolean queue = child.kind().equals(ChildSpec.Kind.QUEUE.name());
+        boolean queue = child.isQueue();
         if (detailed && queue) {
             outcomes.addAll(store.eventOutcomes().itemStates(child.child(), routed.entityNo()));
         }

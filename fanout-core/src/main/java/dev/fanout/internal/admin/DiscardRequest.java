@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.admin;
 
-import dev.fanout.ChildSpec;
 import dev.fanout.Children.DiscardResult;
 import dev.fanout.EntityRef;
 import dev.fanout.internal.runtime.AsyncCalls;
@@ -68,7 +67,7 @@ record DiscardRequest(Storage<?> store, Attachment attachment, EntityRef entity,
 
     /** A queue's gate passes an event when it is enqueued, and says nothing about its consumers. */
     private DiscardResult discardItems(EventRequests discards, Duration timeout) {
-        if (!attachment.kind().equals(ChildSpec.Kind.QUEUE.name())) {
+        if (!attachment.isQueue()) {
             return DiscardResult.APPLIED;
         }
         String queue = attachment.child();

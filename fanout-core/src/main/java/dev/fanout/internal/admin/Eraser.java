@@ -19,17 +19,11 @@ import org.jspecify.annotations.Nullable;
  * Erases an entity or a tenant on the caller's thread. Needs no declarations and no running node. Keeps no position: a
  * repeated call passes over the entities that are already erased without writing.
  */
-public final class Eraser {
+public record Eraser(Engine<?> engine) {
 
     private static final SanitizingLogger LOG = SanitizingLogger.of(Eraser.class);
 
     private static final int BATCH_SIZE = 500;
-
-    private final Engine<?> engine;
-
-    public Eraser(Engine<?> engine) {
-        this.engine = engine;
-    }
 
     /** Erases an entity, and returns whether it has events or had timers. */
     public boolean erase(EntityRef entity) {

@@ -103,9 +103,7 @@ final class HeldLogFinder {
     }
 
     private boolean feeds(Attachment parent, Layout.Rebuilding rebuild) {
-        return parent.target().stream()
-                .boxed()
-                .flatMap(target -> layout.stream(target).stream())
+        return layout.target(parent).stream()
                 .anyMatch(target -> layout.attachment(rebuild.child())
                         .filter(child -> layout.receivesFrom(child, target))
                         .isPresent());

@@ -20,7 +20,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.stream.IntStream;
 
 /**
@@ -87,8 +86,7 @@ final class PendingLossFinder {
     }
 
     private boolean canRebuild(Attachment child) {
-        return !Set.of("STREAM", "QUEUE").contains(child.kind())
-                && live.stream().noneMatch(node -> Announcements.lacksReset(node, child.child()));
+        return child.isProjection() && live.stream().noneMatch(node -> Announcements.lacksReset(node, child.child()));
     }
 
     private boolean hasOvertakenInstance(Attachment queue) {

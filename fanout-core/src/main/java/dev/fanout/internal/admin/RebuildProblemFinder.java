@@ -21,7 +21,6 @@ import dev.fanout.internal.topology.Announcements;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** Finds the children whose rebuild fails or cannot switch, and those that need one. */
@@ -149,7 +148,7 @@ final class RebuildProblemFinder {
         ProblemKind kind = lost > 0 ? ProblemKind.LOST_RECORDS : ProblemKind.NEEDS_REBUILD;
         String resolve = "`fanout resolve " + kind.id();
         String remedy = "Run `fanout rebuild " + name + "`, or accept the loss with " + resolve + " " + name + "`.";
-        if (Set.of("STREAM", "QUEUE").contains(child.attachment().kind())
+        if (!child.attachment().isProjection()
                 || live.stream().anyMatch(node -> Announcements.lacksReset(node, name))) {
             remedy = "Check its effects, because it has no reset() for a rebuild. Then accept the loss with "
                     + resolve + " " + name + "`, or for every child with " + resolve

@@ -9,7 +9,6 @@ import dev.fanout.internal.runtime.SanitizingLogger;
 import dev.fanout.internal.store.Attachments;
 import dev.fanout.internal.store.Attachments.Deletion;
 import dev.fanout.internal.store.Inclusions;
-import dev.fanout.internal.store.Layout;
 import dev.fanout.internal.store.Leases;
 import java.util.HashSet;
 import java.util.List;
@@ -98,9 +97,7 @@ public record StreamDeletion<T>(Engine<T> engine) {
         switch (answer) {
             case Deletion.Gone _, Deletion.Going _ -> {}
             case Deletion.Unknown _ -> {
-                List<String> known = engine.store().leases().survey().layout().streams().stream()
-                        .map(Layout.Stream::name)
-                        .toList();
+                List<String> known = engine.store().leases().survey().layout().streamNames();
                 throw new DeletionRefusedException(stream, "there is none of that name; streams: " + known);
             }
             case Deletion.HasStreams(List<String> children) ->

@@ -12,6 +12,7 @@ import dev.fanout.internal.store.LogRecord;
 import dev.fanout.internal.store.StreamPartition;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
@@ -63,13 +64,15 @@ final class TailReader {
             throw new IllegalArgumentException("limit " + limit + "; use 1 or more");
         }
         Survey survey = engine.requireOpen().leases().survey();
-        Layout layout = survey.layout();
-        Layout.Stream stream = layout.stream(name)
-                .orElseThrow(() -> new IllegalArgumentException("there is no stream '" + FanoutException.oneLine(name)
-                        + "'; there are "
-                        + layout.streams().stream().map(Layout.Stream::name).toList()));
+        Layout.Stream stream = requireStream(survey.layout(), name);
         TailReader reader = new TailReader(engine, survey, stream, limit);
         return from.isEmpty() ? reader.latest() : reader.following(reader.parse(from));
+    }
+
+    static Layout.Stream requireStream(Layout layout, String name) {
+        return layout.stream(name)
+                .orElseThrow(() -> new IllegalArgumentException("there is no stream '" + FanoutException.oneLine(name)
+                        + "'; there are " + layout.streamNames()));
     }
 
     private Tail latest() {
@@ -148,8 +151,7 @@ final class TailReader {
     }
 
     private static long micros(Published record) {
-        Instant at = record.at();
-        return at.getEpochSecond() * 1_000_000 + at.getNano() / 1_000;
+        return ChronoUnit.MICROS.between(Instant.EPOCH, record.at());
     }
 
     private List<Published> read(int partition, long from, int count) {

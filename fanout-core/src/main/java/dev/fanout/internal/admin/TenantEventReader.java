@@ -49,11 +49,7 @@ public record TenantEventReader(Engine<?> engine) {
     }
 
     private Layout.Stream numbering(String name) {
-        Layout layout = engine.layout().orElseThrow();
-        Layout.Stream stream = layout.stream(name)
-                .orElseThrow(() -> new IllegalArgumentException("there is no stream '" + FanoutException.oneLine(name)
-                        + "'; there are "
-                        + layout.streams().stream().map(Layout.Stream::name).toList()));
+        Layout.Stream stream = TailReader.requireStream(engine.layout().orElseThrow(), name);
         if (stream.partitioner() != Partitioner.TENANT) {
             throw new IllegalArgumentException(
                     "stream '" + name + "' is not partitioned by tenant, and so has no order of a"

@@ -3,7 +3,6 @@ package dev.fanout.internal.admin;
 
 import static dev.fanout.internal.admin.ProblemText.count;
 
-import dev.fanout.ChildSpec;
 import dev.fanout.Status;
 import dev.fanout.Status.Problem;
 import dev.fanout.internal.problem.ProblemKind;
@@ -74,7 +73,7 @@ record UnownedChildProblems(Storage<?> store, Survey survey, List<Node> live) {
                 .map(name -> "`fanout detach " + name + "` if it is now called " + name)
                 .collect(Collectors.joining(", or "));
         // A detached queue keeps its instances, and with them its name.
-        String target = old.kind().equals(ChildSpec.Kind.QUEUE.name()) ? "a third, unused name" : "the new name";
+        String target = old.isQueue() ? "a third, unused name" : "the new name";
         long parked = child.sum(Status.Child::parked);
         String rename = " If it was renamed, detach the new name"
                 + (detachNew.isEmpty() ? "" : " (" + detachNew + ")")

@@ -128,16 +128,12 @@ final class AuditState {
 
     /** Moves the pass behind entries that are all judged. */
     void advance(Phase phase, @Nullable String position, long checked, long skipped, Counts unlisted) {
-        progress = new Progress(
-                progress.pass(),
-                progress.epoch(),
-                progress.startedAt(),
+        progress = progressAt(
                 phase,
                 position,
                 progress.checked() + checked,
                 progress.skipped() + skipped,
-                progress.unlisted().plus(unlisted),
-                repairedInPass);
+                progress.unlisted().plus(unlisted));
         if (phase == Phase.RECHECK) {
             lastUnlisted = progress.unlisted();
         }
@@ -146,15 +142,19 @@ final class AuditState {
     void completePass() {
         lastPass =
                 new Pass(progress.pass(), progress.startedAt(), databaseTime(), progress.checked(), progress.skipped());
-        progress = new Progress(
+        progress = progressAt(Phase.DONE, null, 0, 0, Counts.NONE);
+    }
+
+    private Progress progressAt(Phase phase, @Nullable String position, long checked, long skipped, Counts unlisted) {
+        return new Progress(
                 progress.pass(),
                 progress.epoch(),
                 progress.startedAt(),
-                Phase.DONE,
-                null,
-                0,
-                0,
-                Counts.NONE,
+                phase,
+                position,
+                checked,
+                skipped,
+                unlisted,
                 repairedInPass);
     }
 
@@ -276,16 +276,12 @@ final class AuditState {
                 context.audit().child() == null,
                 context.audit().canRepair(),
                 error != null ? State.FAILING : healthy,
-                new Progress(
-                        progress.pass(),
-                        progress.epoch(),
-                        progress.startedAt(),
+                progressAt(
                         progress.phase(),
                         progress.position(),
                         progress.checked(),
                         progress.skipped(),
-                        progress.unlisted(),
-                        repairedInPass),
+                        progress.unlisted()),
                 lastPass,
                 lastUnlisted,
                 repaired,

@@ -37,32 +37,21 @@ record ProjectionCaller<T>(
     AuditedTable.Redelivery redelivery(Target target, EntityState entity, Event event, boolean expectedFromEvent) {
         ChildSpec<T> child = LazyGenerationProjection.of(
                 children.apply(target.child().child()), target.child().generation());
-        return new Call(child, target.child().no(), entity, event.asReplayed(), expectedFromEvent);
+        return new Call<>(this, child, target.child().no(), entity, event.asReplayed(), expectedFromEvent);
     }
 
-    private final class Call implements AuditedTable.Redelivery {
-        private final ChildSpec<T> child;
-        private final int attachment;
-        private final EntityState entity;
-        private final Event event;
-        private final boolean expectedFromEvent;
-
-        Call(ChildSpec<T> child, int attachment, EntityState entity, Event event, boolean expectedFromEvent) {
-            this.child = child;
-            this.attachment = attachment;
-            this.entity = entity;
-            this.event = event;
-            this.expectedFromEvent = expectedFromEvent;
-        }
-
-        @Override
-        public boolean isExpectedFromEvent() {
-            return expectedFromEvent;
-        }
+    private record Call<T>(
+            ProjectionCaller<T> caller,
+            ChildSpec<T> child,
+            int attachment,
+            EntityState entity,
+            Event event,
+            boolean isExpectedFromEvent)
+            implements AuditedTable.Redelivery {
 
         @Override
         public boolean hasWholeState() {
-            return expectedFromEvent || child.isLatestOnly();
+            return isExpectedFromEvent || child.isLatestOnly();
         }
 
         @Override
@@ -72,12 +61,12 @@ record ProjectionCaller<T>(
 
         @Override
         public boolean hasWritten(String revision) {
-            return store.audits().isWrittenByDelivery(attachment, entity, revision);
+            return caller.store.audits().isWrittenByDelivery(attachment, entity, revision);
         }
 
         @Override
         public void claimWrites() {
-            store.audits().extendDelivery(attachment, entity);
+            caller.store.audits().extendDelivery(attachment, entity);
         }
 
         @Override
@@ -86,7 +75,7 @@ record ProjectionCaller<T>(
             try {
                 inTenantContext(() -> {
                     // This is the store's transaction for a projection without a checkpoint. Frameworks can join it.
-                    store.lifecycle().resetProjection(tx -> {
+                    caller.store.lifecycle().resetProjection(tx -> {
                         work.in(tx);
                         throw new Rollback();
                     });
@@ -99,7 +88,7 @@ record ProjectionCaller<T>(
 
         @Override
         public boolean exclusively(Callable<Boolean> work) throws Exception {
-            return store.audits().whileUnchanged(entity, config.longestTimeout(Stream.of(child)), work);
+            return caller.store.audits().whileUnchanged(entity, caller.config.longestTimeout(Stream.of(child)), work);
         }
 
         @Override
@@ -125,7 +114,7 @@ record ProjectionCaller<T>(
 
         @SuppressWarnings("unchecked") // the handle comes from dryRun
         private List<Outcome> apply(@Nullable Object tx) throws Exception {
-            ChildSpec<T> intercepted = interceptors.apply(child);
+            ChildSpec<T> intercepted = caller.interceptors.apply(child);
             if (tx == null) {
                 return inTenantContext(
                         () -> Objects.requireNonNull(intercepted.projection()).apply(List.of(event)));
@@ -140,7 +129,7 @@ record ProjectionCaller<T>(
 
         private <R> R inTenantContext(Callable<R> code) throws Exception {
             return ContextCalls.callFor(
-                    config.deliveryContext(child.name()), event.entity().tenant(), code);
+                    caller.config.deliveryContext(child.name()), event.entity().tenant(), code);
         }
     }
 }

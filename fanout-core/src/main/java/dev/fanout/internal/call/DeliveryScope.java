@@ -14,9 +14,8 @@ import org.jspecify.annotations.Nullable;
 /** Connects a projection's timer calls, version conflicts and attempt numbers to the delivery that runs on its thread. */
 public final class DeliveryScope {
 
-    private static final ScopedValue<DeliveryScope> CURRENT = ScopedValue.newInstance();
-    private static final DeliveryScope NONE =
-            new DeliveryScope(Optional::empty, null, (_, _) -> {}, () -> Sending.ALL, _ -> 1);
+    private static final ScopedValue<Scope> CURRENT = ScopedValue.newInstance();
+    private static final Scope NONE = new Scope(Optional::empty, null, (_, _) -> {}, () -> Sending.ALL, _ -> 1);
 
     /** What a sink that loops over a batch may still send. */
     public enum Sending {
@@ -26,24 +25,14 @@ public final class DeliveryScope {
         NOTHING
     }
 
-    private final Supplier<Sending> sending;
-    private final ToIntFunction<Event> attempts;
-    private final Supplier<Optional<Event>> event;
-    private final @Nullable String childWithGaps;
-    private final ObjLongConsumer<Event> conflicts;
-
-    private DeliveryScope(
+    private record Scope(
             Supplier<Optional<Event>> event,
             @Nullable String childWithGaps,
             ObjLongConsumer<Event> conflicts,
             Supplier<Sending> sending,
-            ToIntFunction<Event> attempts) {
-        this.attempts = attempts;
-        this.sending = sending;
-        this.event = event;
-        this.childWithGaps = childWithGaps;
-        this.conflicts = conflicts;
-    }
+            ToIntFunction<Event> attempts) {}
+
+    private DeliveryScope() {}
 
     /**
      * Runs code that applies a batch.
@@ -76,7 +65,7 @@ public final class DeliveryScope {
             ToIntFunction<Event> attempts,
             Callable<R> code)
             throws Exception {
-        DeliveryScope scope = new DeliveryScope(event, childWithGaps, conflicts, sending, attempts);
+        Scope scope = new Scope(event, childWithGaps, conflicts, sending, attempts);
         return ScopedValue.where(CURRENT, scope).call(code::call);
     }
 

@@ -3,6 +3,7 @@ package dev.fanout.internal.call;
 
 import dev.fanout.Event;
 import dev.fanout.internal.store.Layout.Attachment;
+import java.lang.ScopedValue.CallableOp;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -16,27 +17,13 @@ import org.jspecify.annotations.Nullable;
  */
 public final class HandlerCall {
 
-    private static final HandlerCall NONE = new HandlerCall(List.of(), false, null, () -> {});
-    private static final ScopedValue<HandlerCall> CURRENT = ScopedValue.newInstance();
+    private static final Call NONE = new Call(List.of(), false, null, () -> {});
+    private static final ScopedValue<Call> CURRENT = ScopedValue.newInstance();
 
-    private final List<Event> events;
-    private final boolean replay;
-    private final @Nullable Attachment attachment;
-    private final Runnable onSeveralTenants;
+    private record Call(
+            List<Event> events, boolean replay, @Nullable Attachment attachment, Runnable onSeveralTenants) {}
 
-    private HandlerCall(
-            List<Event> events, boolean replay, @Nullable Attachment attachment, Runnable onSeveralTenants) {
-        this.events = events;
-        this.replay = replay;
-        this.attachment = attachment;
-        this.onSeveralTenants = onSeveralTenants;
-    }
-
-    /** Code that returns a result. */
-    @FunctionalInterface
-    public interface Code<R, X extends Exception> {
-        R run() throws X;
-    }
+    private HandlerCall() {}
 
     /**
      * Runs code that delivers events to a projection. They MUST be all replayed or all new.
@@ -44,23 +31,22 @@ public final class HandlerCall {
      * @param onSeveralTenants runs if the code needs its event's tenant while it handles events of several
      */
     public static <R, X extends Exception> R deliver(
-            List<Event> events, @Nullable Attachment attachment, Runnable onSeveralTenants, Code<R, X> code) throws X {
-        return new HandlerCall(events, events.getFirst().replayed(), attachment, onSeveralTenants).enclose(code);
+            List<Event> events, @Nullable Attachment attachment, Runnable onSeveralTenants, CallableOp<R, X> code)
+            throws X {
+        Call call = new Call(events, events.getFirst().replayed(), attachment, onSeveralTenants);
+        return ScopedValue.where(CURRENT, call).call(code);
     }
 
     /** Runs code that handles events. It is a replay only inside {@link #deliver}. */
-    public static <R, X extends Exception> R run(List<Event> events, Code<R, X> code) throws X {
-        HandlerCall outer = current();
-        return new HandlerCall(events, outer.replay, outer.attachment, outer.onSeveralTenants).enclose(code);
+    public static <R, X extends Exception> R run(List<Event> events, CallableOp<R, X> code) throws X {
+        Call outer = current();
+        Call call = new Call(events, outer.replay, outer.attachment, outer.onSeveralTenants);
+        return ScopedValue.where(CURRENT, call).call(code);
     }
 
     /** Runs code that acts for no event, so that it appends even during a replay. */
-    public static <R, X extends Exception> R outside(Code<R, X> code) throws X {
-        return NONE.enclose(code);
-    }
-
-    private <R, X extends Exception> R enclose(Code<R, X> code) throws X {
-        return ScopedValue.where(CURRENT, this).call(code::run);
+    public static <R, X extends Exception> R outside(CallableOp<R, X> code) throws X {
+        return ScopedValue.where(CURRENT, NONE).call(code);
     }
 
     /** Returns whether the thread is handling replayed events. */
@@ -85,7 +71,7 @@ public final class HandlerCall {
         return Optional.ofNullable(current().attachment);
     }
 
-    private static HandlerCall current() {
+    private static Call current() {
         return CURRENT.orElse(NONE);
     }
 }

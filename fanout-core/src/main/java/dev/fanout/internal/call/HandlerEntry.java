@@ -3,6 +3,7 @@ package dev.fanout.internal.call;
 
 import dev.fanout.HandlerTimeoutException;
 import dev.fanout.Outcome;
+import java.lang.ScopedValue.CallableOp;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
@@ -25,9 +26,9 @@ public final class HandlerEntry {
     private HandlerEntry() {}
 
     /** Runs code that prepares a call, and marks what it throws. */
-    public static <R, X extends Exception> R before(HandlerCall.Code<R, X> code) throws X {
+    public static <R, X extends Exception> R before(CallableOp<R, X> code) throws X {
         try {
-            return code.run();
+            return code.call();
         } catch (Throwable failure) {
             mark(failure);
             throw failure;

@@ -164,9 +164,8 @@ public final class NodeCapabilities {
 
     /** A queue or stream has no generations, even if an earlier child of the same name had some. */
     private static String generationCapability(Attachment child) {
-        Kind kind = Kind.valueOf(child.kind());
-        return Announcements.generation(
-                child.declared(), kind == Kind.QUEUE || kind == Kind.STREAM ? 0 : child.generation());
+
+        return Announcements.generation(child.declared(), child.isProjection() ? child.generation() : 0);
     }
 
     /**

@@ -16,31 +16,18 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
 
-/** Lists, requeues and discards the dead items of one queue. Thread-safe. */
-public final class DeadItems {
-
-    private final String queue;
-    private final Claims claims;
-    private final QueueItemEventCache itemEventCache;
-    private final WithdrawnEvents documents;
-    private final DepthMonitor depths;
-    private final Consumer<InstanceQueue> changed;
-
-    /** {@code changed} receives each instance whose items have become claimable. */
-    DeadItems(
-            String queue,
-            Claims claims,
-            QueueItemEventCache itemEventCache,
-            WithdrawnEvents documents,
-            DepthMonitor depths,
-            Consumer<InstanceQueue> changed) {
-        this.queue = queue;
-        this.claims = claims;
-        this.itemEventCache = itemEventCache;
-        this.documents = documents;
-        this.depths = depths;
-        this.changed = changed;
-    }
+/**
+ * Lists, requeues and discards the dead items of one queue. Thread-safe.
+ *
+ * @param changed receives each instance whose items have become claimable
+ */
+public record DeadItems(
+        String queue,
+        Claims claims,
+        QueueItemEventCache itemEventCache,
+        WithdrawnEvents documents,
+        DepthMonitor depths,
+        Consumer<InstanceQueue> changed) {
 
     /** Lists the dead items of an instance. */
     public List<Dead> list(String tenant, String instance, int limit) {

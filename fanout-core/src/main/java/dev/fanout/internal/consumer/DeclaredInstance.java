@@ -511,18 +511,7 @@ final class DeclaredInstance {
 
     private Registration copy(String tenant, Filter filter) {
         return new Registration(
-                new InstanceSpec(
-                        tenant,
-                        spec.id(),
-                        spec.policy(),
-                        spec.inFlight(),
-                        spec.depthLimit(),
-                        filter,
-                        spec.function(),
-                        spec.config(),
-                        startOf(tenant)),
-                registration.config(),
-                allTenants);
+                forTenant(spec.filter(filter), tenant, startOf(tenant)), registration.config(), allTenants);
     }
 
     /** A start time would be refused once retention has passed it, and a later tenant has no earlier events. */

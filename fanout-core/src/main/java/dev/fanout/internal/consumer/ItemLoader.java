@@ -23,7 +23,13 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /** Reads the events of claimed items, and gives back the claims whose events it cannot read. Thread-safe. */
-final class ItemLoader {
+record ItemLoader(
+        String queue,
+        QueueItemEventCache itemEventCache,
+        WithdrawnEvents documents,
+        Queues queues,
+        ItemSettler settler,
+        Settings settings) {
 
     /**
      * While no other event is readable either, a read failure counts only after this multiple of the allowed attempts.
@@ -32,28 +38,6 @@ final class ItemLoader {
 
     private static final String UNREADABLE = "its event can't be read";
     private static final String GONE = "its event is not in the history any more";
-
-    private final String queue;
-    private final QueueItemEventCache itemEventCache;
-    private final WithdrawnEvents documents;
-    private final Queues queues;
-    private final ItemSettler settler;
-    private final Settings settings;
-
-    ItemLoader(
-            String queue,
-            QueueItemEventCache itemEventCache,
-            WithdrawnEvents documents,
-            Queues queues,
-            ItemSettler settler,
-            Settings settings) {
-        this.queue = queue;
-        this.itemEventCache = itemEventCache;
-        this.documents = documents;
-        this.queues = queues;
-        this.settler = settler;
-        this.settings = settings;
-    }
 
     /** Returns the items of claims that came with their events. If any is left out, it reads them all. */
     List<Item> load(InstanceQueue instanceQueue, List<Claim> got, List<LogRecord> events) {

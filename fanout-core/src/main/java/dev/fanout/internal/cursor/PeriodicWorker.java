@@ -11,7 +11,6 @@ import dev.fanout.internal.runtime.ForwardingWorker;
 import dev.fanout.internal.runtime.NextStep;
 import dev.fanout.internal.runtime.SanitizingLogger;
 import dev.fanout.internal.runtime.Worker;
-import dev.fanout.internal.store.PendingChanges;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
@@ -30,7 +29,6 @@ public final class PeriodicWorker extends ForwardingWorker {
     private static final long SHORTEST_PAUSE = Duration.ofMillis(2).toNanos();
     private static final long LONGEST_PAUSE = Duration.ofDays(1).toNanos();
 
-    private final PendingChanges changes;
     private final PeriodicWork work;
     private final OwnedPartition partition;
     private final Runnable signal;
@@ -47,7 +45,6 @@ public final class PeriodicWorker extends ForwardingWorker {
     PeriodicWorker(
             Worker cursor, PeriodicWork work, OwnedPartition partition, CursorReporter reporter, Runnable signal) {
         super(cursor);
-        this.changes = partition.storage().pendingChanges();
         this.work = work;
         this.partition = partition;
         this.signal = signal;
@@ -126,7 +123,7 @@ public final class PeriodicWorker extends ForwardingWorker {
     /** Returns whether changes may exist, and otherwise schedules the next poll. The runner reports an outage. */
     private boolean probe(String topic) {
         try {
-            if (changes.exist(topic)) {
+            if (partition.storage().pendingChanges().exist(topic)) {
                 return true;
             }
             failures = 0;

@@ -55,12 +55,7 @@ public final class KeptDeletionDelivery implements BatchDelivery {
     private LogRecord replace(LogRecord record) {
         Event event = record.event();
         return isReplaceable(event) && (event.replayed() || failed.contains(event.id()))
-                ? new LogRecord(
-                        record.position(),
-                        record.committedAt(),
-                        record.entityNo(),
-                        record.size(),
-                        EngineAccess.tombstone(event))
+                ? record.with(EngineAccess.tombstone(event))
                 : record;
     }
 

@@ -23,9 +23,9 @@ final class LocalRelays {
 
     private final Map<String, Relay> relays = new ConcurrentHashMap<>();
     private final NodeContext<?> node;
+    private final Consumer<Set<Integer>> onPublished;
     private volatile boolean othersAlive = true;
     private volatile boolean listening = true;
-    private volatile Consumer<Set<Integer>> onPublished = streams -> {};
 
     private record Relay(int lane, RelayWorker worker, WorkerRunner workerRunner) {
 
@@ -50,13 +50,10 @@ final class LocalRelays {
         }
     }
 
-    LocalRelays(NodeContext<?> node) {
+    /** @param onPublished receives the streams of each publication */
+    LocalRelays(NodeContext<?> node, Consumer<Set<Integer>> onPublished) {
         this.node = node;
-    }
-
-    /** Sets what receives the streams of each publication, for the relays that begin from now on. */
-    void onPublished(Consumer<Set<Integer>> action) {
-        onPublished = action;
+        this.onPublished = onPublished;
     }
 
     WorkerRunner begin(Lease lease, int lane, LogCache logCache) {

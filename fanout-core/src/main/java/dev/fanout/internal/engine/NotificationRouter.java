@@ -8,7 +8,6 @@ import dev.fanout.internal.await.WaiterRegistry;
 import dev.fanout.internal.store.Notifications;
 import dev.fanout.internal.store.Notifications.Awaited;
 import dev.fanout.internal.store.PendingChanges;
-import dev.fanout.internal.store.Platform;
 import dev.fanout.internal.store.Storage;
 import java.util.Map;
 import java.util.Set;
@@ -23,11 +22,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class NotificationRouter implements Notifications.Listener, PendingChanges.Listener {
 
-    private final Notifications wakes;
+    private final Storage<?> store;
     private final WaiterRegistry waiterRegistry = new WaiterRegistry();
     private final RemoteWaitCoordinator remoteWaitCoordinator;
     private final TimeoutDiagnosis timeoutDiagnosis;
-    private final Platform platform;
     private final Map<String, ProbeLimiter> probeLimiters = new ConcurrentHashMap<>();
     private volatile @Nullable LocalNode<?> node;
     private volatile boolean connected;
@@ -37,9 +35,8 @@ public final class NotificationRouter implements Notifications.Listener, Pending
     private boolean listening;
 
     NotificationRouter(Storage<?> store) {
-        this.wakes = store.notifications();
-        this.platform = store.platform();
-        this.remoteWaitCoordinator = new RemoteWaitCoordinator(waiterRegistry, wakes, platform);
+        this.store = store;
+        this.remoteWaitCoordinator = new RemoteWaitCoordinator(waiterRegistry, store.notifications(), store.platform());
         this.timeoutDiagnosis = new TimeoutDiagnosis(store);
     }
 
@@ -63,7 +60,7 @@ public final class NotificationRouter implements Notifications.Listener, Pending
      * children.
      */
     public ProbeLimiter probeLimiter(String child) {
-        return probeLimiters.computeIfAbsent(child, any -> new ProbeLimiter(platform));
+        return probeLimiters.computeIfAbsent(child, any -> new ProbeLimiter(store.platform()));
     }
 
     public RemoteWaitCoordinator remoteWaitCoordinator() {
@@ -85,7 +82,7 @@ public final class NotificationRouter implements Notifications.Listener, Pending
     private synchronized void begin() {
         if (!listening) {
             listening = true;
-            wakes.listen(this);
+            store.notifications().listen(this);
         }
     }
 

@@ -229,7 +229,7 @@ final class RetryScheduleWorker implements Worker, RetryScheduler {
     /** Retries the entities that the filter functions of a queue's instances have parked, and returns their number. */
     private int retryForInstances(
             Parked retries, Layout.Attachment queue, List<Duration> schedule, boolean counts, int limit) {
-        if (!queue.kind().equals(ChildSpec.Kind.QUEUE.name())) {
+        if (!queue.isQueue()) {
             return 0;
         }
         List<InstanceEntity> due =
@@ -249,7 +249,7 @@ final class RetryScheduleWorker implements Worker, RetryScheduler {
         int entities = retries.retryParked(attachment, schedule, BATCH_SIZE);
         int items = 0;
         List<InstanceEntity> ofInstances = List.of();
-        if (attachment.kind().equals(ChildSpec.Kind.QUEUE.name())) {
+        if (attachment.isQueue()) {
             items = retries.retryDead(child, schedule, BATCH_SIZE);
             ofInstances = retries.takeDueInstanceEntities(child, schedule, INSTANCE_BATCH_SIZE);
         }

@@ -3,10 +3,13 @@ package dev.fanout.internal.engine;
 
 import dev.fanout.Settings;
 import dev.fanout.StartRefusedException;
+import dev.fanout.internal.problem.ProblemKind;
 import dev.fanout.internal.runtime.SanitizingLogger;
+import dev.fanout.internal.store.EmptiedSchemas;
 import dev.fanout.internal.store.Layout;
 import dev.fanout.internal.store.Storage;
 import dev.fanout.internal.topology.DeclarationMapper;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.function.Supplier;
 
@@ -18,19 +21,47 @@ public final class StoreRecovery<T> {
     private final Storage<T> store;
     private final EngineServices<T> services;
     private final Supplier<Optional<LocalNode<T>>> running;
-    private final EmptiedSchemaRecovery emptiedSchema;
+    private final Duration reportValidity;
+    private boolean unfinished;
+    private int refusals;
 
     StoreRecovery(
             Storage<T> store, Settings settings, EngineServices<T> services, Supplier<Optional<LocalNode<T>>> running) {
         this.store = store;
         this.services = services;
         this.running = running;
-        this.emptiedSchema = new EmptiedSchemaRecovery(store, settings.reconcileInterval(), this::reopen);
+        this.reportValidity = settings.reconcileInterval().multipliedBy(2).plusSeconds(5);
     }
 
-    /** See {@link EmptiedSchemaRecovery#run}. */
-    boolean recoverIfEmptied(boolean suspected) {
-        return emptiedSchema.run(suspected);
+    /**
+     * Opens the store again if its tables were emptied, and reports in the status if it refuses. Returns whether the
+     * tables were emptied. Thread-safe.
+     *
+     * @param suspected whether to query the store; otherwise only a failed or refused recovery is repeated
+     */
+    synchronized boolean recoverIfEmptied(boolean suspected) {
+        unfinished = unfinished
+                || ((suspected || refusals > 0)
+                        && store.emptiedSchemas()
+                                .filter(EmptiedSchemas::isEmptiedSinceOpen)
+                                .isPresent());
+        if (!unfinished) {
+            refusals = 0;
+            return false;
+        }
+        try {
+            reopen();
+            refusals = 0;
+        } catch (StartRefusedException refused) {
+            // The first refusal may have met a cleaner that empties one table at a time.
+            if (++refusals > 1) {
+                String cause = String.valueOf(refused.getMessage());
+                String remedy = "Restore the database from a backup. In a test, empty all of fanout's tables together.";
+                store.lag().report(ProblemKind.TABLES_EMPTIED.problem("recovery", cause, remedy), reportValidity);
+            }
+        }
+        unfinished = false;
+        return true;
     }
 
     /**

@@ -10,6 +10,7 @@ import dev.fanout.internal.runtime.SanitizingLogger;
 import dev.fanout.internal.runtime.Worker;
 import dev.fanout.internal.store.Lag;
 import dev.fanout.internal.store.Platform;
+import dev.fanout.internal.topology.ProjectionCapabilities;
 import java.time.Duration;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -59,17 +60,9 @@ public final class StoreProblemReporter extends ForwardingWorker {
     /** Wraps the worker of a partition, if the child's declared projection overrides the method. */
     public static Worker wrap(
             Worker delivery, String child, @Nullable Projection declared, Lag distances, Platform platform) {
-        return declared != null && hasProblems(declared)
+        return declared != null && ProjectionCapabilities.overrides(declared, "storeProblems")
                 ? new StoreProblemReporter(delivery, child, declared, distances, platform)
                 : delivery;
-    }
-
-    private static boolean hasProblems(Projection declared) {
-        try {
-            return declared.getClass().getMethod("storeProblems").getDeclaringClass() != Projection.class;
-        } catch (NoSuchMethodException | LinkageError unknown) {
-            return true;
-        }
     }
 
     @Override

@@ -14,8 +14,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.Consumer;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,13 +29,9 @@ public final class PartitionReader {
 
     private final StreamPartition partition;
     private final Duration delay;
-    private final RecordSource log;
-    private final Optional<Log> logHeads;
-    private final Supplier<Optional<Log>> probes;
+    private final CursorStoreAccess<?> store;
     private final LogCache logCache;
     private final ReplayedRecordMarker replayedRecordMarker;
-    private final Supplier<Instant> clock;
-    private final Consumer<List<LogRecord>> onRead;
 
     /** The value of {@link LogCache#clearCount} when the cursor was invalidated. */
     private final AtomicLong invalidAsOf = new AtomicLong(VALID);
@@ -61,24 +55,14 @@ public final class PartitionReader {
     }
 
     public PartitionReader(
-            StreamPartition partition,
-            Attachment attachment,
-            CursorStoreAccess<?> cursorStoreAccess,
-            LogCache logCache) {
+            StreamPartition partition, Attachment attachment, CursorStoreAccess<?> store, LogCache logCache) {
         this.partition = partition;
         this.delay = attachment.delay();
-        this.log = cursorStoreAccess.log();
-        this.logHeads = cursorStoreAccess.source() == RecordSourceKind.LOG
-                ? Optional.of(cursorStoreAccess.storage().log())
-                : Optional.empty();
-        this.probes = cursorStoreAccess::logProbes;
+        this.store = store;
         this.logCache = logCache;
-        this.clock = cursorStoreAccess.storage().retention()::now;
-        this.onRead = cursorStoreAccess.onRead();
-        this.source = cursorStoreAccess.source();
+        this.source = store.source();
         this.mayCacheRemoved = source != RecordSourceKind.HISTORY && logCache.hasRecords(partition);
-        this.replayedRecordMarker =
-                new ReplayedRecordMarker(cursorStoreAccess.cursors(), attachment, partition.partition());
+        this.replayedRecordMarker = new ReplayedRecordMarker(store.cursors(), attachment, partition.partition());
     }
 
     /** Sets whether a server crash would be reported, so that cached records can be trusted until then. */
@@ -125,7 +109,7 @@ public final class PartitionReader {
         Log.Batch batch =
                 marked(takeReadAhead(position, limit, bytes).orElseGet(() -> readThroughCache(position, limit, bytes)));
         verify();
-        onRead.accept(batch.records());
+        store.onRead().accept(batch.records());
         RecordId last = last(batch);
         if (last != null && (furthest == null || last.position() > furthest.position())) {
             furthest = last;
@@ -138,8 +122,8 @@ public final class PartitionReader {
      * records before it. Needs no query at the head.
      */
     public long firstReadable(long position) {
-        return logHeads.isPresent() && position < logCache.surveyedHead(partition)
-                ? logHeads.get().firstReadable(partition, position)
+        return store.source() == RecordSourceKind.LOG && position < logCache.surveyedHead(partition)
+                ? store.storage().log().firstReadable(partition, position)
                 : position;
     }
 
@@ -172,7 +156,7 @@ public final class PartitionReader {
         if (pageEnds.size() < 2 || source.needsVerification() || logCache.isOneRun(partition, pageEnds)) {
             return Optional.empty();
         }
-        boolean intact = probes.get()
+        boolean intact = store.logProbes()
                 .filter(stored -> stored.containsAll(partition, pageEnds))
                 .isPresent();
         return intact
@@ -182,14 +166,15 @@ public final class PartitionReader {
 
     /** Returns whether a crash has undone a record's publication. One that retention has removed is not undone. */
     private boolean isUndone(LogRecord record) {
-        List<LogRecord> stored =
-                log.read(partition, record.position(), 1, 1, Duration.ZERO).records();
+        List<LogRecord> stored = store.log()
+                .read(partition, record.position(), 1, 1, Duration.ZERO)
+                .records();
         return stored.isEmpty()
                 || (stored.getFirst().position() == record.position() && !LogCache.isSame(record, stored.getFirst()));
     }
 
     private boolean isStored(RecordId seen) {
-        RecordId stored = last(log.read(partition, seen.position(), 1, 1, Duration.ZERO));
+        RecordId stored = last(store.log().read(partition, seen.position(), 1, 1, Duration.ZERO));
         return stored != null
                 && stored.event().equals(seen.event())
                 && stored.committedAt().equals(seen.committedAt());
@@ -213,7 +198,7 @@ public final class PartitionReader {
     private boolean startsAtRemoved(long position) {
         mayCacheRemoved = mayCacheRemoved
                 && !logCache.cached(partition, position, 1).isEmpty()
-                && log.read(partition, position, 1, 1, Duration.ZERO).records().stream()
+                && store.log().read(partition, position, 1, 1, Duration.ZERO).records().stream()
                         .anyMatch(stored -> stored.position() > position);
         return mayCacheRemoved;
     }
@@ -251,7 +236,7 @@ public final class PartitionReader {
         if (known.isEmpty()) {
             return logCache.readDue(partition, position, limit, delay, () -> readLog(position, limit, bytes));
         }
-        Instant published = clock.get().minus(delay);
+        Instant published = store.storage().retention().now().minus(delay);
         List<LogRecord> due = known.stream()
                 .takeWhile(one -> !one.committedAt().isAfter(published))
                 .toList();
@@ -268,7 +253,7 @@ public final class PartitionReader {
     }
 
     private Log.Batch readLog(long position, int limit, int bytes) {
-        return log.read(partition, position, limit, bytes, delay);
+        return store.log().read(partition, position, limit, bytes, delay);
     }
 
     /**

@@ -2,13 +2,10 @@
 package dev.fanout.internal.rebuild;
 
 import dev.fanout.internal.rebuild.PartitionBackfill.BackfillTarget;
-import dev.fanout.internal.store.Cursors;
 import dev.fanout.internal.store.Cursors.Gate;
-import dev.fanout.internal.store.History;
 import dev.fanout.internal.store.History.Ahead;
 import dev.fanout.internal.store.Layout.Attachment;
 import dev.fanout.internal.store.LogRecord;
-import dev.fanout.internal.store.RebuildRecords;
 import dev.fanout.internal.store.Storage;
 import dev.fanout.internal.store.StreamPartition;
 import java.util.HashMap;
@@ -32,9 +29,7 @@ final class BackfillCutoff {
 
     private static final int RECORDS = 50_000;
 
-    private final History history;
-    private final RebuildRecords rebuilds;
-    private final Cursors<?> cursors;
+    private final Storage<?> store;
     private final List<UpstreamChild> upstream;
     private final StreamPartition partition;
     private final Attachment child;
@@ -55,9 +50,7 @@ final class BackfillCutoff {
 
     /** Creates an empty cutoff. */
     BackfillCutoff(Storage<?> store, BackfillTarget target) {
-        this.history = store.history();
-        this.rebuilds = store.rebuilds();
-        this.cursors = store.cursors();
+        this.store = store;
         this.upstream = target.upstream();
         this.partition = target.partition();
         this.child = target.serving();
@@ -95,7 +88,8 @@ final class BackfillCutoff {
         }
         readGates(entitiesOf(inTransit));
         return upstream.stream()
-                .flatMap(parent -> rebuilds.beginning(parent.attachment().child()).stream())
+                .flatMap(
+                        parent -> store.rebuilds().beginning(parent.attachment().child()).stream())
                 .anyMatch(attached -> inTransit.stream()
                         .anyMatch(record ->
                                 !has(record) && !record.event().occurredAt().isAfter(attached.at())));
@@ -108,7 +102,7 @@ final class BackfillCutoff {
     private void findInTransit(List<Long> entities) {
         parkedUpstream.clear();
         upstream.forEach(parent -> findUnforwarded(parent, entities));
-        add(history.unpublished(partition.stream()), versions);
+        add(store.history().unpublished(partition.stream()), versions);
         read(partition, seen.getOrDefault(partition, 0L), versions);
     }
 
@@ -116,12 +110,13 @@ final class BackfillCutoff {
     private void findUnforwarded(UpstreamChild parent, List<Long> entities) {
         Map<Long, Long> ahead =
                 aheadOfParents.computeIfAbsent(parent.attachment().no(), any -> new HashMap<>());
-        add(history.unpublished(parent.attachment().stream()), ahead);
+        add(store.history().unpublished(parent.attachment().stream()), ahead);
         for (StreamPartition at : parent.partitions()) {
-            long cursor = cursors.cursor(parent.attachment(), at.partition()).position();
+            long cursor =
+                    store.cursors().cursor(parent.attachment(), at.partition()).position();
             read(at, Math.max(cursor, seen.getOrDefault(at, 0L)), ahead);
         }
-        Map<Long, Gate> gates = cursors.gates(parent.attachment(), entities);
+        Map<Long, Gate> gates = store.cursors().gates(parent.attachment(), entities);
         for (Long entity : entities) {
             Gate gate = gates.getOrDefault(entity, Gate.OPEN);
             if (gate.parked()) {
@@ -137,19 +132,22 @@ final class BackfillCutoff {
     private void readGates(List<Long> entities) {
         received.clear();
         if (!entities.isEmpty()) {
-            received.putAll(
-                    cursors.earlier(child, partition.partition(), entities).versions());
-            cursors.gates(child, entities).forEach((entity, gate) -> received.merge(entity, gate.version(), Math::max));
+            received.putAll(store.cursors()
+                    .earlier(child, partition.partition(), entities)
+                    .versions());
+            store.cursors()
+                    .gates(child, entities)
+                    .forEach((entity, gate) -> received.merge(entity, gate.version(), Math::max));
         }
     }
 
     private void read(StreamPartition at, long from, Map<Long, Long> lowest) {
         long next = from;
-        Ahead ahead = history.ahead(at, next, RECORDS);
+        Ahead ahead = store.history().ahead(at, next, RECORDS);
         while (ahead.next() > next) {
             add(ahead.versions(), lowest);
             next = ahead.next();
-            ahead = history.ahead(at, next, RECORDS);
+            ahead = store.history().ahead(at, next, RECORDS);
         }
         seen.put(at, next);
     }

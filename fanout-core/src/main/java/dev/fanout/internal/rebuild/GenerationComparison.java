@@ -3,11 +3,8 @@ package dev.fanout.internal.rebuild;
 
 import dev.fanout.EntityRef;
 import dev.fanout.internal.runtime.SanitizingLogger;
-import dev.fanout.internal.store.Cursors;
-import dev.fanout.internal.store.History;
 import dev.fanout.internal.store.History.Numbered;
 import dev.fanout.internal.store.Layout.Attachment;
-import dev.fanout.internal.store.Log;
 import dev.fanout.internal.store.LogRecord;
 import dev.fanout.internal.store.Storage;
 import dev.fanout.internal.store.StoredCauses;
@@ -40,9 +37,7 @@ public final class GenerationComparison {
     private static final int MAX_LISTED = 20;
     private static final int BYTES = 1 << 20;
 
-    private final History history;
-    private final Log log;
-    private final Cursors<?> cursors;
+    private final Storage<?> store;
     private final Attachment serving;
     private final Attachment shadow;
     private final int partitions;
@@ -96,9 +91,7 @@ public final class GenerationComparison {
             long lastEntity,
             Replay replay,
             GenerationReader generationReader) {
-        this.history = store.history();
-        this.log = store.log();
-        this.cursors = store.cursors();
+        this.store = store;
         this.partitions = partitions;
         this.serving = serving;
         this.shadow = shadow;
@@ -114,7 +107,7 @@ public final class GenerationComparison {
     /** Compares one page, or rechecks the differences. Returns whether the comparison is complete. */
     boolean compareNext() throws Exception {
         if (next <= lastEntity) {
-            List<Numbered> page = history.entities(next, lastEntity, PAGE);
+            List<Numbered> page = store.history().entities(next, lastEntity, PAGE);
             for (Numbered one : page) {
                 if (!isSame(one.entity())) {
                     suspects.add(one);
@@ -151,7 +144,7 @@ public final class GenerationComparison {
                 .toArray();
         Map<Long, EntityRef> unequal = new LinkedHashMap<>();
         for (Numbered one : suspects) {
-            if (!cursors.gate(serving, one.entity()).parked() && !isSame(one.entity())) {
+            if (!store.cursors().gate(serving, one.entity()).parked() && !isSame(one.entity())) {
                 unequal.put(one.no(), one.entity());
             }
         }
@@ -173,17 +166,19 @@ public final class GenerationComparison {
 
     private void removeMoving(Set<Long> entities, StreamPartition partition, long from) {
         List<LogRecord> due =
-                log.read(partition, from, PAGE, BYTES, serving.delay()).records();
+                store.log().read(partition, from, PAGE, BYTES, serving.delay()).records();
         while (!due.isEmpty() && !entities.isEmpty()) {
             due.forEach(record -> entities.remove(record.entityNo()));
             inTransit = true;
             long position = due.getLast().position() + 1;
-            due = log.read(partition, position, PAGE, BYTES, serving.delay()).records();
+            due = store.log()
+                    .read(partition, position, PAGE, BYTES, serving.delay())
+                    .records();
         }
     }
 
     private long position(Attachment attachment, int partition) {
-        return cursors.cursor(attachment, partition).position();
+        return store.cursors().cursor(attachment, partition).position();
     }
 
     private boolean isSame(EntityRef entity) throws Exception {

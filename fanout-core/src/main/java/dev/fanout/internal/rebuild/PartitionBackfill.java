@@ -10,7 +10,6 @@ import dev.fanout.internal.cursor.OrderMonitor;
 import dev.fanout.internal.cursor.PartitionDelivery;
 import dev.fanout.internal.log.CursorStoreAccess;
 import dev.fanout.internal.log.LogCache;
-import dev.fanout.internal.runtime.LeaseGuard;
 import dev.fanout.internal.runtime.NextStep;
 import dev.fanout.internal.runtime.WorkerHandle;
 import dev.fanout.internal.store.FencedException;
@@ -19,7 +18,6 @@ import dev.fanout.internal.store.Layout.PartitionSet;
 import dev.fanout.internal.store.Layout.Rebuilding;
 import dev.fanout.internal.store.Lease;
 import dev.fanout.internal.store.OrderedHistory;
-import dev.fanout.internal.store.RebuildRecords;
 import dev.fanout.internal.store.RebuildRecords.Place;
 import dev.fanout.internal.store.StaleStateException;
 import dev.fanout.internal.store.Storage;
@@ -27,7 +25,6 @@ import dev.fanout.internal.store.StreamPartition;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -44,18 +41,14 @@ public final class PartitionBackfill<T> {
 
     private static final Duration BACKOFF = Duration.ofMillis(100);
 
-    private final Lease lease;
-    private final Attachment attachment;
-    private final Rebuilding rebuild;
     private final int partition;
-    private final RebuildRecords rebuilds;
-    private final LeaseGuard leaseGuard;
+    private final BackfillTarget target;
     private final ResumableHistoryLogAdapter reader;
     private final BackfillCheckpointAdapter<T> cursors;
     private final CompactionCheck compactionCheck;
     private final LogCache logCache;
     private final CursorWorker worker;
-    private final AtomicLong erasures;
+    private final CursorContext cursorContext;
     private final Storage<T> store;
     private long seenErasures;
 
@@ -90,7 +83,7 @@ public final class PartitionBackfill<T> {
      * @param childRuntime the child's runtime, with all filters on the delivery path
      */
     PartitionBackfill(
-            BackfillTarget backfillTarget,
+            BackfillTarget target,
             @Nullable OrderedHistory ordered,
             Storage<T> store,
             ChildRuntime<T> childRuntime,
@@ -98,25 +91,21 @@ public final class PartitionBackfill<T> {
             WorkerHandle handle) {
         this.store = store;
         this.expectsOrder = ordered != null && childRuntime.entityOrder().get().joins(false);
-        this.erasures = cursorContext.erasures();
-        this.seenErasures = erasures.get();
-        this.lease = backfillTarget.lease();
-        this.attachment = backfillTarget.attachment();
-        this.rebuild = backfillTarget.rebuild();
-        this.partition = backfillTarget.partition().partition();
-        this.rebuilds = store.rebuilds();
-        this.leaseGuard = cursorContext.leaseGuard();
-        this.compactionCheck = new CompactionCheck(store, backfillTarget, childRuntime, ordered != null);
-        var evidence = new BackfillEvidence(
-                store, backfillTarget, cursorContext.settings().undecidedFor());
+        this.cursorContext = cursorContext;
+        this.seenErasures = cursorContext.erasures().get();
+        this.partition = target.partition().partition();
+        this.target = target;
+        this.compactionCheck = new CompactionCheck(store, target, childRuntime, ordered != null);
+        var evidence =
+                new BackfillEvidence(store, target, cursorContext.settings().undecidedFor());
         this.reader = new ResumableHistoryLogAdapter(
-                store, ordered, backfillTarget, compactionCheck, evidence, cursorContext.memoryBudget());
+                store, ordered, target, compactionCheck, evidence, cursorContext.memoryBudget());
         this.cursors = new BackfillCheckpointAdapter<>(store.cursors(), reader, compactionCheck);
         this.logCache = new LogCache(cursorContext.settings());
         this.worker = new PartitionDelivery<>(
-                        lease,
-                        backfillTarget.attachment(),
-                        backfillTarget.partition(),
+                        target.lease(),
+                        target.attachment(),
+                        target.partition(),
                         CursorStoreAccess.of(store).paged(reader, cursors),
                         childRuntime.forBackfill(
                                 childRuntime.childFilter(),
@@ -152,11 +141,11 @@ public final class PartitionBackfill<T> {
     /** Runs one step, and stores the progress after a settled page. */
     NextStep step() throws Exception {
         // MUST come first: once the backfill is complete, parked events belong to the log's cursor, which counts them.
-        cursors.begin(attachment, partition);
+        cursors.begin(target.attachment(), partition);
         if (isComplete()) {
             return NextStep.NOW;
         }
-        long knownErasures = erasures.get();
+        long knownErasures = cursorContext.erasures().get();
         if (knownErasures != seenErasures) {
             reader.replaceErased(store.erasures(), store.log());
             seenErasures = knownErasures;
@@ -172,18 +161,18 @@ public final class PartitionBackfill<T> {
             return settled || reader.reads() != reads ? NextStep.NOW : nextStep;
         }
         if (expectsOrder && place.get().entity() > 0) {
-            OrderMonitor.report(store, attachment, "a rebuild replayed the events entity by entity");
+            OrderMonitor.report(store, target.attachment(), "a rebuild replayed the events entity by entity");
             expectsOrder = false;
         }
         try {
-            rebuilds.move(lease, rebuild, partition, cursors.lastCheckpoint(), place.get());
+            store.rebuilds().move(target.lease(), target.rebuild(), partition, cursors.lastCheckpoint(), place.get());
             reader.stored();
             return NextStep.NOW;
         } catch (StaleStateException undone) {
             cursors.invalidate();
             return NextStep.NOW;
         } catch (FencedException stale) {
-            leaseGuard.lost(lease);
+            cursorContext.leaseGuard().lost(target.lease());
             return NextStep.ON_SIGNAL;
         }
     }

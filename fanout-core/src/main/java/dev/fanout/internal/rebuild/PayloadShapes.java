@@ -2,6 +2,7 @@
 package dev.fanout.internal.rebuild;
 
 import dev.fanout.Event;
+import dev.fanout.internal.text.JsonText;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
@@ -30,36 +31,18 @@ final class PayloadShapes {
         return own.size() <= sample.size() && shared * 2 < sample.size();
     }
 
-    /** Scans valid JSON without a parser, because an application may have only its own codec. */
+    /** Returns the names of a payload's top-level fields. */
     private static Set<String> fields(Event event) {
-        String json = event.payload().json();
-        Set<String> names = new HashSet<>();
-        int depth = 0;
-        int stringStart = 0;
-        for (int i = 0; i < json.length(); i++) {
-            switch (json.charAt(i)) {
-                case '{', '[' -> depth++;
-                case '}', ']' -> depth--;
-                case '"' -> {
-                    stringStart = i;
-                    i = closingQuote(json, i);
+        return JsonText.read(event.payload().json(), parser -> {
+            Set<String> names = new HashSet<>();
+            if (parser.isExpectedStartObjectToken()) {
+                for (String name = parser.nextName(); name != null; name = parser.nextName()) {
+                    names.add(name);
+                    parser.nextToken();
+                    parser.skipChildren();
                 }
-                case ':' -> {
-                    if (depth == 1) {
-                        names.add(json.substring(stringStart, i).strip());
-                    }
-                }
-                default -> {}
             }
-        }
-        return names;
-    }
-
-    private static int closingQuote(String json, int opening) {
-        int at = opening + 1;
-        while (at < json.length() && json.charAt(at) != '"') {
-            at += json.charAt(at) == '\\' ? 2 : 1;
-        }
-        return at;
+            return names;
+        });
     }
 }

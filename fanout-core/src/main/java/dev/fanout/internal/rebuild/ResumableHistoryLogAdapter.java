@@ -8,7 +8,6 @@ import dev.fanout.internal.rebuild.PageSource.BackfillPage;
 import dev.fanout.internal.rebuild.PageSource.Then;
 import dev.fanout.internal.rebuild.PartitionBackfill.BackfillTarget;
 import dev.fanout.internal.store.Erasures;
-import dev.fanout.internal.store.History;
 import dev.fanout.internal.store.Layout.Rebuilding;
 import dev.fanout.internal.store.Log;
 import dev.fanout.internal.store.Log.Batch;
@@ -42,8 +41,7 @@ final class ResumableHistoryLogAdapter implements RecordSource {
     /** Small batches limit only the bytes of an extended page. */
     private static final int MAX_RECORDS = 16_384;
 
-    private final History history;
-    private final RebuildRecords rebuilds;
+    private final Storage<?> store;
     private final Rebuilding rebuild;
     private final int partition;
     private final BackfillTarget target;
@@ -85,8 +83,7 @@ final class ResumableHistoryLogAdapter implements RecordSource {
             MemoryBudget memory) {
         this.evidence = evidence;
         this.memory = memory;
-        this.history = store.history();
-        this.rebuilds = store.rebuilds();
+        this.store = store;
         this.ordered = ordered;
         this.target = target;
         this.rebuild = target.rebuild();
@@ -104,8 +101,8 @@ final class ResumableHistoryLogAdapter implements RecordSource {
         if (ordered != null) {
             ordered.expectOrder(rebuild);
         }
-        parkedBefore = rebuilds.parkedBefore(rebuild, partition);
-        place = rebuilds.place(rebuild, partition);
+        parkedBefore = store.rebuilds().parkedBefore(rebuild, partition);
+        place = store.rebuilds().place(rebuild, partition);
         unstored = false;
         backfillCutoff.begin(cursor);
         compactionCheck.restart();
@@ -131,12 +128,7 @@ final class ResumableHistoryLogAdapter implements RecordSource {
     private LogRecord readAgain(LogRecord record, Log log) {
         Event event =
                 log.event(record.event().entity(), record.event().version()).orElse(record.event());
-        return new LogRecord(
-                record.position(),
-                record.committedAt(),
-                record.entityNo(),
-                record.size(),
-                record.event().replayed() ? event.asReplayed() : event);
+        return record.with(record.event().replayed() ? event.asReplayed() : event);
     }
 
     /** Returns whether the backfill is complete and stored as such. */
@@ -221,7 +213,7 @@ final class ResumableHistoryLogAdapter implements RecordSource {
         if (source == null || (source instanceof AppendOrderSource && place.entity() > 0)) {
             source = ordered != null && place.entity() <= 0
                     ? new AppendOrderSource(ordered, target, backfillCutoff, compactionCheck, place)
-                    : new EntityOrderSource(history, target, backfillCutoff, compactionCheck, place);
+                    : new EntityOrderSource(store.history(), target, backfillCutoff, compactionCheck, place);
         }
         BackfillPage read = source.next(limit, bytes);
         dropBefore(cursorPosition);

@@ -8,6 +8,7 @@ import dev.fanout.internal.cursor.PartitionDelivery;
 import dev.fanout.internal.log.CursorStoreAccess;
 import dev.fanout.internal.log.LogCache;
 import dev.fanout.internal.log.RecordSource;
+import dev.fanout.internal.runtime.ForwardingWorker;
 import dev.fanout.internal.runtime.NextStep;
 import dev.fanout.internal.runtime.Worker;
 import dev.fanout.internal.runtime.WorkerHandle;
@@ -28,7 +29,7 @@ import java.util.Optional;
  * it. Its events are therefore all replays, whose once-only side effects have already run, and events that the child
  * has not received are still new after the switch.
  */
-final class ShadowCursorWorker implements Worker {
+final class ShadowCursorWorker extends ForwardingWorker {
 
     private static final long POLL_INTERVAL = Duration.ofMillis(100).toNanos();
 
@@ -40,6 +41,7 @@ final class ShadowCursorWorker implements Worker {
     private long requestsPolledAt;
 
     private ShadowCursorWorker(CursorWorker worker, LogCache logCache, Platform platform) {
+        super(worker);
         this.platform = platform;
         this.requestsPolledAt = platform.nanoTime();
         this.worker = worker;
@@ -70,11 +72,6 @@ final class ShadowCursorWorker implements Worker {
         return new ShadowCursorWorker(worker, logCache, cursorContext.platform());
     }
 
-    @Override
-    public String name() {
-        return worker.name();
-    }
-
     /** Polls, because nothing signals this worker when the serving cursor advances or a requeue is requested. */
     @Override
     public NextStep step() throws Exception {
@@ -85,11 +82,6 @@ final class ShadowCursorWorker implements Worker {
         logCache.clear();
         NextStep nextStep = worker.step();
         return nextStep.nanos() > POLL_INTERVAL ? new NextStep(POLL_INTERVAL, nextStep.idle()) : nextStep;
-    }
-
-    @Override
-    public void finish() {
-        worker.finish();
     }
 
     /** The log, truncated at the serving generation's cursor. */

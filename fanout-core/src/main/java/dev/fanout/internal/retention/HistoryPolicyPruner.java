@@ -38,7 +38,6 @@ final class HistoryPolicyPruner {
     private static final int PAUSES_BEFORE_REPORT = 60;
 
     private final Storage<?> store;
-    private final Pruning pruning;
     private final Duration pause;
     private final ScanSchedule schedule;
     private final Map<List<Integer>, Long> positions = new LinkedHashMap<>();
@@ -54,7 +53,6 @@ final class HistoryPolicyPruner {
 
     HistoryPolicyPruner(Storage<?> store, Duration pause) {
         this.store = store;
-        this.pruning = store.pruning();
         this.pause = pause;
         this.schedule = new ScanSchedule(store.platform(), pause);
     }
@@ -65,12 +63,12 @@ final class HistoryPolicyPruner {
         boolean changed = !current.equals(rules);
         rules = current;
         if (rules.prunes() && (changed || !inPass)) {
-            Progress stored = pruning.resume();
+            Progress stored = store.pruning().resume();
             if (changed || stored.horizon() != horizon || schedule.isRestartDue()) {
                 restart(stored, now);
             }
         }
-        inPass = rules.prunes() && (pruning.summarizeLogs() || scan(lease, now));
+        inPass = rules.prunes() && (store.pruning().summarizeLogs() || scan(lease, now));
         if (!inPass) {
             waiting.clear();
             reportHolders();
@@ -96,7 +94,7 @@ final class HistoryPolicyPruner {
     }
 
     private boolean findRoutes() {
-        Routes found = pruning.routes(searched, BATCH_SIZE);
+        Routes found = store.pruning().routes(searched, BATCH_SIZE);
         found.first().forEach((route, first) -> positions.putIfAbsent(route, first - 1));
         searched = found.last();
         if (found.more()) {
@@ -110,7 +108,7 @@ final class HistoryPolicyPruner {
         for (Map.Entry<List<Integer>, Long> scan : positions.entrySet()) {
             Optional<Rule> rule = rules.rule(scan.getKey(), now);
             if (rule.isPresent() && !waiting.contains(scan.getKey())) {
-                Batch batch = pruning.prune(lease, rule.get(), now, scan.getValue(), BATCH_SIZE);
+                Batch batch = store.pruning().prune(lease, rule.get(), now, scan.getValue(), BATCH_SIZE);
                 scan.setValue(batch.last());
                 holders.addAll(batch.heldBy());
                 more |= batch.more();

@@ -52,7 +52,7 @@ public final class LateStartMonitor {
             if (attachment == null
                     || !child.isFromBeginning()
                     || Inclusions.isAwaiting(attachment)
-                    || !isProjection(attachment)) {
+                    || !attachment.isProjection()) {
                 continue;
             }
             Boolean cached = lateByEpoch.get(attachment.epoch());
@@ -70,11 +70,6 @@ public final class LateStartMonitor {
             }
         }
         reported = late;
-    }
-
-    private static boolean isProjection(Attachment attachment) {
-        return !attachment.kind().equals(ChildSpec.Kind.QUEUE.name())
-                && !attachment.kind().equals(ChildSpec.Kind.STREAM.name());
     }
 
     private static Problem problem(String child) {

@@ -29,6 +29,14 @@ public final class AsyncCalls {
         return future;
     }
 
+    /** Runs an action as {@link #submit} runs a call. */
+    public static CompletableFuture<Boolean> run(Platform platform, Runnable action) {
+        return submit(platform, () -> {
+            action.run();
+            return true;
+        });
+    }
+
     private static <R> void complete(Supplier<R> call, CompletableFuture<R> future) {
         try {
             future.complete(call.get());

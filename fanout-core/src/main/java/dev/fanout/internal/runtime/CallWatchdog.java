@@ -7,6 +7,7 @@ import dev.fanout.HandlerTimeoutException;
 import dev.fanout.OutageException;
 import dev.fanout.internal.call.CallThread;
 import dev.fanout.internal.store.Platform;
+import java.lang.ScopedValue.CallableOp;
 import java.time.Duration;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.LongSupplier;
@@ -111,17 +112,12 @@ public final class CallWatchdog implements AutoCloseable {
         return gaveUp;
     }
 
-    /** Application code that returns a value. */
-    public interface Code<R, X extends Exception> {
-        R run() throws X;
-    }
-
     /** Runs code that is not the handler under the timeout. Whatever it throws after the interrupt counts as a timeout. */
-    public <R, X extends Exception> R call(@Nullable Event event, Code<R, X> code) throws X {
+    public <R, X extends Exception> R call(@Nullable Event event, CallableOp<R, X> code) throws X {
         begin(event);
         R result;
         try {
-            result = code.run();
+            result = code.call();
         } catch (Throwable failure) {
             if (endUntimed()) {
                 throw timeoutException(failure);
@@ -141,7 +137,7 @@ public final class CallWatchdog implements AutoCloseable {
     }
 
     /** Like {@link #call}, but also fails if the code returns after the interrupt, because its result may be partial. */
-    public <R, X extends Exception> R callToEnd(@Nullable Event event, Code<R, X> code) throws X {
+    public <R, X extends Exception> R callToEnd(@Nullable Event event, CallableOp<R, X> code) throws X {
         R result = call(event, code);
         if (interrupted || gaveUp) {
             throw timeoutException(null);

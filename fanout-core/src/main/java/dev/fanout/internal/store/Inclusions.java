@@ -23,12 +23,6 @@ import org.jspecify.annotations.Nullable;
  */
 public interface Inclusions {
 
-    /** Starts the epoch of a child that receives nothing until its backfill begins. A stored format. */
-    String AWAITING = AttachmentEpochs.AWAITING;
-
-    /** Starts the epoch that the backfill gives such a child. A stored format. */
-    String BACKFILLED = AttachmentEpochs.HISTORY_BACKFILL;
-
     /** Ends the name of the stream that the starter declares for one handler. A stored format. */
     String OWN = "-handler-history";
 

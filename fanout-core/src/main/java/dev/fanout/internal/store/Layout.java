@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.store;
 
+import dev.fanout.ChildSpec.Kind;
 import dev.fanout.EntityRef;
 import dev.fanout.Rebuild;
 import dev.fanout.StartRefusedException;
@@ -290,6 +291,14 @@ public record Layout(
         public boolean isCopy() {
             return child.contains(COPY);
         }
+
+        public boolean isQueue() {
+            return kind.equals(Kind.QUEUE.name());
+        }
+
+        public boolean isProjection() {
+            return !isQueue() && !kind.equals(Kind.STREAM.name());
+        }
     }
 
     /**
@@ -480,6 +489,15 @@ public record Layout(
      */
     public Optional<Stream> stream(int no) {
         return streams.stream().filter(s -> s.no() == no).findFirst();
+    }
+
+    public List<String> streamNames() {
+        return streams.stream().map(Stream::name).toList();
+    }
+
+    /** Returns the stream that an attachment publishes to. */
+    public Optional<Stream> target(Attachment attachment) {
+        return attachment.target().isPresent() ? stream(attachment.target().getAsInt()) : Optional.empty();
     }
 
     /**

@@ -29,4 +29,9 @@ public record LogRecord(long position, Instant committedAt, long entityNo, int s
     public LogRecord asReplayed() {
         return new LogRecord(position, committedAt, entityNo, size, event.asReplayed(), withdrawn);
     }
+
+    /** Returns a record of another form of the event, which is not marked as withdrawn. */
+    public LogRecord with(Event other) {
+        return new LogRecord(position, committedAt, entityNo, size, other);
+    }
 }

@@ -7,7 +7,6 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.TreeSet;
 
 /** Checks that the declared and stored links from parent to child streams form a tree. */
@@ -22,12 +21,8 @@ final class StreamLinks {
         this.declared =
                 children.stream().filter(child -> child.target() != null).toList();
         stored.attachments()
-                .forEach(link -> target(link).ifPresent(target -> parents.put(target.name(), stream(link))));
+                .forEach(link -> stored.target(link).ifPresent(target -> parents.put(target.name(), stream(link))));
         declared.forEach(child -> parents.put(child.target(), child.stream()));
-    }
-
-    private Optional<Layout.Stream> target(Layout.Attachment link) {
-        return link.target().isPresent() ? stored.stream(link.target().getAsInt()) : Optional.empty();
     }
 
     private String stream(Layout.Attachment link) {

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.store;
 
-import dev.fanout.ChildSpec.Kind;
 import dev.fanout.StartRefusedException;
 import dev.fanout.internal.store.Attachments.State;
 import dev.fanout.internal.store.Attachments.Stored;
@@ -33,7 +32,7 @@ public final class Upstream {
      *     first
      */
     public static void checkRebuildable(Layout.Attachment child, List<Stored> all) {
-        if (child.target().isPresent() || child.kind().equals(Kind.QUEUE.name())) {
+        if (child.target().isPresent() || child.isQueue()) {
             throw new StartRefusedException("child '" + child.child() + "' is not rebuilt: it is attached as a "
                     + child.kind() + ", which is no projection");
         }

@@ -16,6 +16,7 @@ import dev.fanout.internal.store.Causes;
 import dev.fanout.internal.store.Layout.Attachment;
 import dev.fanout.internal.store.Lease;
 import dev.fanout.internal.store.Storage;
+import dev.fanout.internal.topology.ProjectionCapabilities;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
@@ -78,11 +79,7 @@ public final class StoreCheckWorker extends ForwardingWorker {
 
     /** Returns whether a declared projection overrides the method. No generation is opened for one that does not. */
     public static boolean identifiesStore(@Nullable Projection declared) {
-        try {
-            return declared != null && declared.getClass().getMethod("storeId").getDeclaringClass() != Projection.class;
-        } catch (NoSuchMethodException | LinkageError unknown) {
-            return true;
-        }
+        return declared != null && ProjectionCapabilities.overrides(declared, "storeId");
     }
 
     @Override

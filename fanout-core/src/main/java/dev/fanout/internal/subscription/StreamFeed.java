@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.subscription;
 
-import dev.fanout.Codec;
 import dev.fanout.Event;
-import dev.fanout.Payload;
 import dev.fanout.Settings;
 import dev.fanout.Subscriber.Gap;
+import dev.fanout.internal.bridge.EngineAccess;
 import dev.fanout.internal.store.Log.Snapshot;
 import dev.fanout.internal.store.Platform;
 import java.time.Duration;
@@ -160,30 +159,15 @@ final class StreamFeed {
     }
 
     /** Replaces buffered events by tombstones, up to the given version of each entity. */
-    synchronized void erase(Map<Long, Long> versions, Codec codec) {
+    synchronized void erase(Map<Long, Long> versions) {
         EventBuffer buffer = buffer();
         for (long index = buffer.firstIndex(); index < buffer.endIndex(); index++) {
             BufferedEvent event = buffer.get(index);
             Event stored = event.stored();
             if (stored != null && stored.version() <= versions.getOrDefault(event.entityNo(), 0L)) {
-                buffer.replace(index, event.erasedTo(tombstone(stored, codec)));
+                buffer.replace(index, event.erasedTo(EngineAccess.tombstone(stored)));
             }
         }
-    }
-
-    private static Event tombstone(Event stored, Codec codec) {
-        return new Event(
-                stored.id(),
-                stored.entity(),
-                stored.version(),
-                stored.entity().type() + ".deleted",
-                Payload.of("null", codec),
-                Map.of("fanout-erased", "true"),
-                stored.occurredAt(),
-                true,
-                stored.incarnation(),
-                stored.tenantSequence(),
-                false);
     }
 
     private EventBuffer buffer() {

@@ -171,7 +171,7 @@ final class StreamReader implements Worker {
         if (Objects.requireNonNull(known).erasures() != snapshot.erasures()) {
             Map<Long, Long> undelivered = feed.retainUndelivered();
             if (!undelivered.isEmpty()) {
-                feed.erase(logHeads.erasedUpTo(undelivered), config.codec());
+                feed.erase(logHeads.erasedUpTo(undelivered));
             }
         }
         known = snapshot;

@@ -75,7 +75,8 @@ public final class Subscriptions {
     public Subscription subscribe(
             String stream, Filter filter, @Nullable String tenant, @Nullable String token, Subscriber subscriber) {
         checkFilter(stream, filter);
-        Request request = new Request(filter, tenant, sanitized(token), subscriber);
+        String sanitized = token == null || token.isEmpty() ? null : ResumeTokens.sanitize(token);
+        Request request = new Request(filter, tenant, sanitized, subscriber);
         synchronized (this) {
             RunningFeed running = feeds.get(stream);
             if (running != null) {
@@ -93,13 +94,6 @@ public final class Subscriptions {
             running.reporting().signal();
             return subscription;
         }
-    }
-
-    private static @Nullable String sanitized(@Nullable String token) {
-        if (token == null || token.isEmpty()) {
-            return null;
-        }
-        return ResumeTokens.sanitize(token);
     }
 
     private void checkFilter(String stream, Filter filter) {
@@ -169,10 +163,7 @@ public final class Subscriptions {
         CompletableFuture<Void> unusedReader = running.reading().stop();
         CompletableFuture<Void> unusedReporter = running.reporting().stop().thenRun(() -> {
             if (running.reporter().hasReported()) {
-                CompletableFuture<Boolean> _ = AsyncCalls.submit(platform, () -> {
-                    running.reporter().finish();
-                    return true;
-                });
+                CompletableFuture<Boolean> _ = AsyncCalls.run(platform, running.reporter()::finish);
             }
         });
     }

@@ -39,7 +39,6 @@ public final class TimerWorker<T> implements Worker {
     private final TimerTransaction<T> transaction;
     private final Runnable onBlocked;
     private final Backoff lockBackoff;
-    private final Leases leases;
 
     /** The halves of failed batches. */
     private final Deque<List<Timers.Key>> suspects = new ArrayDeque<>();
@@ -58,7 +57,6 @@ public final class TimerWorker<T> implements Worker {
         this.transaction = transaction;
         this.onBlocked = onBlocked;
         this.lockBackoff = new Backoff(platform, Duration.ofMillis(10), Duration.ofMillis(500));
-        this.leases = store.leases();
         this.fastPollUntil = platform.nanoTime();
     }
 
@@ -82,7 +80,7 @@ public final class TimerWorker<T> implements Worker {
         }
         long now = platform.nanoTime();
         boolean periodic = periodicPollAt != null && now - periodicPollAt >= 0 && now - fastPollUntil >= 0;
-        long postponed = periodic ? leases.share(Leases.TIMERS).toNanos() : 0;
+        long postponed = periodic ? store.leases().share(Leases.TIMERS).toNanos() : 0;
         periodicPollAt = null;
         if (postponed > 0) {
             periodicPollAt = now + postponed;

@@ -2,6 +2,7 @@
 package dev.fanout.internal.topology;
 
 import dev.fanout.ChildSpec;
+import dev.fanout.UnknownChildException;
 import dev.fanout.internal.store.Lag.Place;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -31,6 +32,14 @@ public final class ChildRegistry<T> {
 
     public Optional<ChildSpec<T>> find(String child) {
         return all.stream().filter(spec -> spec.name().equals(child)).findFirst();
+    }
+
+    public ChildSpec<T> require(String child) {
+        return find(child)
+                .orElseThrow(() -> new UnknownChildException(
+                        child,
+                        all.stream().map(ChildSpec::name).toList(),
+                        "in this process, whose code it needs: declare it, or attach a ChildSpec"));
     }
 
     /**

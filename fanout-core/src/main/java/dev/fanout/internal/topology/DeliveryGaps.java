@@ -21,9 +21,6 @@ import java.util.stream.IntStream;
  */
 public final class DeliveryGaps {
 
-    /** Ends the epoch of an attachment whose predecessor may have missed events. */
-    public static final String MARK = AttachmentEpochs.GAPS;
-
     private DeliveryGaps() {}
 
     /** Returns whether an attachment's replays may include events that the child never processed. */

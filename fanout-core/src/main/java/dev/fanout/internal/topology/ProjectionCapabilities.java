@@ -17,6 +17,15 @@ public final class ProjectionCapabilities {
 
     private ProjectionCapabilities() {}
 
+    /** Returns whether a declared projection overrides a method without parameters. */
+    public static boolean overrides(Projection declared, String method) {
+        try {
+            return declared.getClass().getMethod(method).getDeclaringClass() != Projection.class;
+        } catch (NoSuchMethodException | LinkageError unknown) {
+            return true;
+        }
+    }
+
     /** Checks in advance, because the default {@code reset} would throw only after the child has been stopped. */
     public static boolean implementsReset(Object projection, int parameters) {
         if (projection instanceof ProjectionAdapter adapter) {

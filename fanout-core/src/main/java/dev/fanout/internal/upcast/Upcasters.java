@@ -268,8 +268,7 @@ public final class Upcasters {
 
     /** As {@link #upcast(Event, CallWatchdog)}, for a record. */
     public LogRecord upcast(LogRecord stored, CallWatchdog callWatchdog) {
-        Event event = upcast(stored.event(), callWatchdog);
-        return new LogRecord(stored.position(), stored.committedAt(), stored.entityNo(), stored.size(), event);
+        return stored.with(upcast(stored.event(), callWatchdog));
     }
 
     /** Returns an event in its current form, or as stored if that fails. For listings, which must stay readable. */

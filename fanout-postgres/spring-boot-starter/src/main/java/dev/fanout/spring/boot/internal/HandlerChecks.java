@@ -29,31 +29,19 @@ import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils.MethodFilter;
 
-/** Refuses the start if an annotated handler could not decode its payloads. Warns if it may use Hibernate without a tenant. */
-public final class HandlerChecks implements SmartInitializingSingleton {
+/**
+ * Refuses the start if an annotated handler could not decode its payloads. Warns if it may use Hibernate without a tenant.
+ *
+ * @param beans the application's beans
+ * @param codec the engine's codec
+ * @param warnings receives the warnings
+ * @param appendOnly whether this process runs no handler
+ */
+public record HandlerChecks(
+        ConfigurableListableBeanFactory beans, Codec codec, StatusWarnings warnings, boolean appendOnly)
+        implements SmartInitializingSingleton {
 
     private static final Set<Type> NOT_DECODED = Set.of(Event.class, Payload.class, Connection.class, Queue.Item.class);
-
-    private final ConfigurableListableBeanFactory beans;
-    private final Codec codec;
-    private final StatusWarnings warnings;
-    private final boolean appendOnly;
-
-    /**
-     * Creates the checks.
-     *
-     * @param beans the application's beans
-     * @param codec the engine's codec
-     * @param warnings receives the warnings
-     * @param appendOnly whether this process runs no handler
-     */
-    public HandlerChecks(
-            ConfigurableListableBeanFactory beans, Codec codec, StatusWarnings warnings, boolean appendOnly) {
-        this.beans = beans;
-        this.codec = codec;
-        this.warnings = warnings;
-        this.appendOnly = appendOnly;
-    }
 
     @Override
     public void afterSingletonsInstantiated() {

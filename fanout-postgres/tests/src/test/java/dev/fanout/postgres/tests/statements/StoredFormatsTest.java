@@ -6,9 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.fanout.internal.store.AttachmentEpochs;
 import dev.fanout.internal.store.AttachmentKeys;
 import dev.fanout.internal.store.AttachmentKeys.Notes;
-import dev.fanout.internal.store.Inclusions;
 import dev.fanout.internal.store.StoredCauses;
-import dev.fanout.internal.topology.DeliveryGaps;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.reflect.Field;
@@ -41,7 +39,11 @@ class StoredFormatsTest {
         assertThat(AttachmentEpochs.withGaps(ID + AttachmentEpochs.fingerprint(-2)))
                 .isEqualTo("0123456789abcdef-fffffffe-gaps");
         assertThat(AttachmentEpochs.withoutAwaiting("awaiting-" + ID)).isEqualTo(ID);
-        assertThat(List.of(Inclusions.AWAITING, AttachmentEpochs.BACKFILL, Inclusions.BACKFILLED, DeliveryGaps.MARK))
+        assertThat(List.of(
+                        AttachmentEpochs.AWAITING,
+                        AttachmentEpochs.BACKFILL,
+                        AttachmentEpochs.HISTORY_BACKFILL,
+                        AttachmentEpochs.GAPS))
                 .containsExactly("awaiting-", "backfill-", "backfill-history-", "-gaps");
     }
 

@@ -12,13 +12,7 @@ import org.hibernate.event.spi.PostLoadEvent;
 import org.hibernate.event.spi.PostLoadEventListener;
 
 /** Reports a loader that uses Hibernate's cache in spite of {@link HibernateCacheBypass}. */
-final class HibernateCacheDetector implements PostLoadEventListener {
-
-    private final StatusWarnings warnings;
-
-    HibernateCacheDetector(StatusWarnings warnings) {
-        this.warnings = warnings;
-    }
+record HibernateCacheDetector(StatusWarnings warnings) implements PostLoadEventListener {
 
     /** Detects sessions that Spring did not create during the loader's call, by the cacheable entities that they load. */
     void watch(SessionFactoryImplementor factory) {

@@ -136,8 +136,6 @@ final class ElasticsearchTransport {
     /** Reads details such as those of a {@code @ServiceConnection}. Loaded only if Boot's Elasticsearch module is on the class path. */
     private static final class FromConnectionDetails {
 
-        private FromConnectionDetails() {}
-
         static @Nullable OpenSearchTransport build(ElasticsearchTransport transport) {
             ElasticsearchConnectionDetails details = transport.host.bean(ElasticsearchConnectionDetails.class);
             if (details == null) {

@@ -73,8 +73,6 @@ final class KafkaSinks {
     /** Loaded only if Spring Kafka is on the class path. */
     private static final class FromProducerFactory {
 
-        private FromProducerFactory() {}
-
         static @Nullable Map<String, Object> settings(HostSettings host) {
             ProducerFactory<?, ?> factory = host.bean(ProducerFactory.class);
             return factory == null ? null : factory.getConfigurationProperties();
@@ -83,8 +81,6 @@ final class KafkaSinks {
 
     /** Reads details such as those of a {@code @ServiceConnection}. Loaded only if Boot's Kafka module is on the class path. */
     private static final class FromConnectionDetails {
-
-        private FromConnectionDetails() {}
 
         static void override(Map<String, Object> settings, HostSettings host) {
             KafkaConnectionDetails details = host.bean(KafkaConnectionDetails.class);
