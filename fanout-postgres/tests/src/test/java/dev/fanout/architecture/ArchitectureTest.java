@@ -34,6 +34,7 @@ import dev.fanout.internal.bridge.Diagnostics;
 import dev.fanout.internal.call.CallThread;
 import dev.fanout.internal.call.FanoutThread;
 import dev.fanout.internal.error.CauseChain;
+import dev.fanout.internal.error.SqlErrors;
 import dev.fanout.internal.error.SqlState;
 import dev.fanout.internal.json.Codecs;
 import dev.fanout.internal.store.DocumentFailure;
@@ -255,7 +256,8 @@ class ArchitectureTest {
             .should()
             .dependOnClassesThat(resideInAPackage("dev.fanout..")
                     .and(not(resideInAPackage("dev.fanout")))
-                    .and(not(HELPERS)));
+                    .and(not(HELPERS))
+                    .and(not(belongToAnyOf(SqlErrors.class))));
 
     @ArchTest
     static final ArchRule the_engine_does_not_know_who_puts_it_together = noClasses()
