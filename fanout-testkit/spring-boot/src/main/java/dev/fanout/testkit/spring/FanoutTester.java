@@ -89,7 +89,40 @@ public final class FanoutTester {
      * @throws IllegalStateException if the calling thread is in a transaction
      */
     public Status awaitCaughtUp(Duration timeout) {
-        return awaitCaughtUp(timeout, FanoutTester::backlog, true);
+        return awaitCaughtUp(timeout, this::backlogWithoutExpected, true);
+    }
+
+    private List<String> backlogWithoutExpected(Status status) {
+        List<Status.Child> failing = onlyFailing(status, parked::isExpected);
+        Status latest = readAgain(status, failing);
+        List<String> reasons = backlog(latest, child -> !isAmong(child, failing));
+        latest.children().stream()
+                .filter(child ->
+                        child.lag().events() > 0 && child.failure().isPresent() && !parked.isExpected(child.child()))
+                .map(child -> "if the test expects that failure, call awaitFailure(\"" + child.child() + "\") first")
+                .distinct()
+                .forEach(reasons::add);
+        return reasons;
+    }
+
+    /** Returns the partitions of some handlers that lag only because of failing events. */
+    private List<Status.Child> onlyFailing(Status status, Predicate<String> handlers) {
+        return status.children().stream()
+                .filter(child -> handlers.test(child.child()))
+                .filter(child -> new RetriedEvents(fanout.get(), context).areAllThatRemains(child))
+                .toList();
+    }
+
+    /** A failing handler may have applied another entity since the status was read, and so have appended events. */
+    private Status readAgain(Status status, List<Status.Child> failing) {
+        return failing.isEmpty() ? status : EngineAccess.lag(fanout.get());
+    }
+
+    private static boolean isAmong(Status.Child child, List<Status.Child> earlier) {
+        return earlier.stream()
+                .anyMatch(one -> one.child().equals(child.child())
+                        && one.partition() == child.partition()
+                        && one.head() == child.head());
     }
 
     /**
@@ -105,8 +138,8 @@ public final class FanoutTester {
 
     /**
      * Waits until a handler has parked an event or is held up by a failure, and each other child has caught up or fails too. Until the
-     * test ends or resets, {@link #awaitCaughtUp} then counts this handler's parked events as processed. It still waits for a failing
-     * event that is not parked.
+     * test ends or resets, {@link #awaitCaughtUp} then counts this handler's parked and failing events as processed, with the later
+     * events of their entities. It still waits for the handler's other entities. To wait for a retry, call {@link #advanceTime}.
      *
      * @param handler the handler's name; the failures of a queue's consumer are not seen
      * @param timeout the maximum time to wait
@@ -127,13 +160,20 @@ public final class FanoutTester {
 
     private Failure failure(String handler) {
         Status status = EngineAccess.lag(fanout.get());
+        List<Status.Child> failing = onlyFailing(status, handler::equals);
         List<ParkedEntity> entities = fanout.get().children().parked(handler);
         Optional<String> cause = status.children().stream()
                 .filter(child -> child.child().equals(handler))
                 .flatMap(child -> currentFailure(child).stream())
                 .findFirst()
+                // After another entity's success, the status needs seconds to report a failure as current.
+                .or(() -> failing.stream()
+                        .findFirst()
+                        .flatMap(Status.Child::failure)
+                        .map(Status.Failure::cause))
                 .or(() -> entities.reversed().stream().findFirst().map(ParkedEntity::cause));
-        List<String> backlog = backlog(status, child -> currentFailure(child).isEmpty());
+        List<String> backlog = backlog(
+                readAgain(status, failing), child -> currentFailure(child).isEmpty() && !isAmong(child, failing));
         if (cause.isEmpty()) {
             backlog.addFirst("handler '" + handler + "' has no failing or parked event");
         }

@@ -6,7 +6,6 @@ import dev.fanout.ParkedEntity;
 import dev.fanout.Status;
 import dev.fanout.internal.bridge.EngineAccess;
 import dev.fanout.internal.bridge.ParkedOutlook;
-import dev.fanout.internal.runtime.FailureText;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -21,6 +20,10 @@ final class ParkedFailures {
 
     void expect(String child) {
         expected.add(child);
+    }
+
+    boolean isExpected(String child) {
+        return expected.contains(child);
     }
 
     void clearExpected() {
@@ -56,10 +59,8 @@ final class ParkedFailures {
             case REQUESTED -> true;
             case BEFORE_FALLBACK -> false;
             case FAILING -> !expected.contains(child);
-            // The store keeps noRetryOn and Outcome.park alike. Only an exception's cause has frames or a cause chain.
-            case ENDED ->
-                !expected.contains(child)
-                        && !FailureText.withoutChain(entity.cause()).equals(entity.cause());
+            // The store keeps noRetryOn and Outcome.park alike.
+            case ENDED -> !expected.contains(child) && ParkedOutlook.isException(entity.cause());
         };
     }
 }

@@ -29,6 +29,9 @@ final class UnfinishedDeliveries implements FanoutCustomizer, FanoutInterceptor 
     /** Observed directly, because the status shows a failure only later, and a consumer's not at all. */
     private final Set<Call> failing = ConcurrentHashMap.newKeySet();
 
+    /** The failing events that are known to be the cause, and have not merely shared a call with it. */
+    private final Set<Call> culprits = ConcurrentHashMap.newKeySet();
+
     private record Call(String child, UUID event) {}
 
     @Override
@@ -44,11 +47,19 @@ final class UnfinishedDeliveries implements FanoutCustomizer, FanoutInterceptor 
         return new Scope() {
             @Override
             public void delivered(List<Outcome> outcomes) {
+                boolean oneFailed = outcomes.stream()
+                                .filter(outcome -> !outcome.acknowledged())
+                                .count()
+                        == 1;
                 for (int i = 0; i < Math.min(outcomes.size(), calls.size()); i++) {
                     if (outcomes.get(i).acknowledged()) {
                         failing.remove(calls.get(i));
+                        culprits.remove(calls.get(i));
                     } else {
                         failing.add(calls.get(i));
+                        if (oneFailed) {
+                            culprits.add(calls.get(i));
+                        }
                     }
                 }
             }
@@ -56,11 +67,19 @@ final class UnfinishedDeliveries implements FanoutCustomizer, FanoutInterceptor 
             @Override
             public void failed(Throwable failure) {
                 failing.addAll(calls);
+                if (calls.size() == 1) {
+                    culprits.addAll(calls);
+                }
             }
 
             @Override
             public void close() {}
         };
+    }
+
+    /** Returns whether a child's latest attempt of an event has failed because of that event. */
+    boolean hasFailed(String child, UUID event) {
+        return culprits.contains(new Call(child, event));
     }
 
     /** Waits until the deliveries have ended or one fails, and describes what remains. */
@@ -86,6 +105,7 @@ final class UnfinishedDeliveries implements FanoutCustomizer, FanoutInterceptor 
             // The result below describes what is late.
         }
         failing.clear();
+        culprits.clear();
         List<String> remaining = pending(fanout, queues);
         for (Status.Child child : EngineAccess.lag(fanout).children()) {
             if (child.parked() > 0) {

@@ -115,6 +115,7 @@ class ParkedFailuresTest {
         assertThat(tester.awaitFailure("view")).contains("no such product");
 
         assertThat(DONE).containsExactly("fine");
+        Drained.await(fanout, PATIENCE);
         assertThat(tester.awaitCaughtUp().children()).anyMatch(child -> child.parked() == 1);
     }
 
