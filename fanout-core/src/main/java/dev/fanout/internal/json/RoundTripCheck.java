@@ -136,7 +136,8 @@ final class RoundTripCheck {
             }
         }
         if (!lost.isEmpty()) {
-            throw refusal(PayloadClasses.leftOut(shape.type(), lost));
+            throw new CodecException(
+                    "it can't be written as JSON: " + PayloadClasses.leftOut(shape.type(), lost), null);
         }
     }
 
@@ -224,9 +225,5 @@ final class RoundTripCheck {
         } catch (IllegalAccessException impossible) {
             throw new IllegalStateException("BeanShape lists only accessible fields", impossible);
         }
-    }
-
-    static CodecException refusal(String problem) {
-        return new CodecException("it can't be written as JSON: " + problem, null);
     }
 }

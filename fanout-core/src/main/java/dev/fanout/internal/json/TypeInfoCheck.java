@@ -2,6 +2,7 @@
 package dev.fanout.internal.json;
 
 import com.fasterxml.jackson.annotation.JsonCreator;
+import dev.fanout.CodecException;
 import java.lang.reflect.Executable;
 import java.lang.reflect.Field;
 import java.lang.reflect.GenericArrayType;
@@ -71,17 +72,17 @@ final class TypeInfoCheck {
             } else if (type.isSealed()) {
                 // The field stays unchecked, because the next payload may enclose it in another class.
                 if (!decodesAsBean(payload)) {
-                    throw RoundTripCheck.refusal(describe(owner, field, type));
+                    throw new CodecException(describe(owner, field, "would lose its class", type), null);
                 }
             } else if (fields.remove(field) != null && !decodesAsBean(payload)) {
-                LOG.warn("{}", describe(owner, field, type));
+                LOG.warn("{}", describe(owner, field, "cannot be decoded", type));
             }
         });
     }
 
-    private static String describe(Object owner, Field field, Class<?> type) {
+    private static String describe(Object owner, Field field, String problem, Class<?> type) {
         return owner.getClass().getName() + "." + field.getName()
-                + " cannot be decoded, because Jackson does not store which subtype of " + type.getName() + " it holds."
+                + " " + problem + ", because Jackson does not store which subtype of " + type.getName() + " it holds."
                 + " Put @JsonTypeInfo and @JsonSubTypes on that type, or declare a concrete class";
     }
 

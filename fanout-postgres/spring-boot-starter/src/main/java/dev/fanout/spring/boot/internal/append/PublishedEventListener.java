@@ -110,7 +110,10 @@ public final class PublishedEventListener implements GenericApplicationListener 
                                 + ". With fanout.publish=at-commit, a transaction locks the entities of its published events in a fixed order",
                         cause);
             }
-            if (e instanceof InvalidDataAccessApiUsageException refusal && refusal.contains(CodecException.class)) {
+            // The refusal of a sealed field has its complete remedy.
+            if (e instanceof InvalidDataAccessApiUsageException refusal
+                    && refusal.contains(CodecException.class)
+                    && !String.valueOf(e.getMessage()).contains("@JsonSubTypes on that type")) {
                 throw new InvalidDataAccessApiUsageException(
                         e.getMessage() + ". If you cannot change the class, or it holds JPA entities: "
                                 + EventMapping.RECIPE,
