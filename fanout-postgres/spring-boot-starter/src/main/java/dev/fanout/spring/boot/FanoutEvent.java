@@ -58,6 +58,9 @@ public @interface FanoutEvent {
      * must be a string, number, UUID, enum, date or time, or a value object whose only field is one, such as {@code OrderId(UUID)}.
      * If empty, each event is an entity of its own, so the events have no order and never wait for each other.
      *
+     * <p>The start is refused if the expression names a missing bean, or a variable other than {@code #root} and {@code #this}. An {@code
+     * OffsetDateTime} or {@code ZonedDateTime} keeps its offset, so one instant with two offsets gives two entities: use {@code toInstant()}.
+     *
      * @return the expression
      */
     String id() default "";

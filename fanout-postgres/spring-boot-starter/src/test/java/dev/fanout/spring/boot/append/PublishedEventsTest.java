@@ -165,7 +165,8 @@ class PublishedEventsTest {
                         new BadProperty(1), "id = \"oderId\" cannot be evaluated",
                         new BadType(1), "event type",
                         new Legacy(), "extends ApplicationEvent",
-                        new Cancelled(null), "A generated id is null until the entity is saved",
+                        new Cancelled(null),
+                                "A generated id is null until the entity is saved: create the event after save, or assign ids",
                         new Cancelled(new Object()), "not a string, number, UUID or enum")
                 .forEach((event, cause) -> assertThatThrownBy(() -> publish(event))
                         .isInstanceOf(InvalidDataAccessApiUsageException.class)

@@ -21,6 +21,11 @@ import org.springframework.dao.InvalidDataAccessApiUsageException;
 import org.springframework.expression.EvaluationException;
 import org.springframework.expression.Expression;
 import org.springframework.expression.ParseException;
+import org.springframework.expression.spel.SpelNode;
+import org.springframework.expression.spel.ast.BeanReference;
+import org.springframework.expression.spel.ast.FunctionReference;
+import org.springframework.expression.spel.ast.VariableReference;
+import org.springframework.expression.spel.standard.SpelExpression;
 import org.springframework.expression.spel.standard.SpelExpressionParser;
 import org.springframework.expression.spel.support.ReflectivePropertyAccessor;
 import org.springframework.expression.spel.support.StandardEvaluationContext;
@@ -131,12 +136,28 @@ public final class EventMapping {
             throw invalid(what + name + PROPERTIES, null);
         }
         try {
-            return PARSER.parseExpression(source);
+            SpelExpression expression = PARSER.parseRaw(source);
+            checkReferences(attribute + " = \"" + source + "\" cannot be evaluated, because ", expression.getAST());
+            return expression;
         } catch (ParseException | IllegalArgumentException | IllegalStateException e) {
             throw invalid(
                     attribute + " = \"" + source + "\" is not a SpEL expression. Name a property of the event,"
                             + " such as \"orderId\", without #{ }",
                     e);
+        }
+    }
+
+    private void checkReferences(String what, SpelNode node) {
+        if ((node instanceof VariableReference || node instanceof FunctionReference)
+                && !node.toStringAST().matches("#root|#this")) {
+            throw invalid(what + node.toStringAST() + " is not defined. Name a property of the event without #", null);
+        }
+        if (node instanceof BeanReference bean && !tenants.beans.obtain().containsBean(bean.getName())) {
+            String remedy = "'. Correct the name, or declare that bean, even if this service only reads the class";
+            throw invalid(what + "there is no bean '" + bean.getName() + remedy, null);
+        }
+        for (int i = 0; i < node.getChildCount(); i++) {
+            checkReferences(what, node.getChild(i));
         }
     }
 
@@ -162,7 +183,7 @@ public final class EventMapping {
             case null ->
                 throw invalid(
                         what + " is null. A generated id is null until the entity is saved: create the event after"
-                                + " save, let the event read the id from the entity, or assign ids in the application",
+                                + " save, or assign ids in the application",
                         null);
             case Enum<?> constant -> constant.name();
             // The toString of any other type may differ between equal ids, which would split an entity's events.

@@ -108,6 +108,57 @@ class EventClassRefusalsTest {
         });
     }
 
+    @FanoutEvent(type = "order.cached", entity = "order", id = "#orderId")
+    record Variable(String orderId) {}
+
+    static class TakesVariable {
+        @FanoutHandler("variables")
+        void on(Variable event) {}
+    }
+
+    @FanoutEvent(
+            type = "order.coded",
+            entity = "order",
+            id = "#root.code",
+            tenant = "#this.shop ?: @shop.lower(code + '#x@y')")
+    record Coded(String code, String shop) {}
+
+    static class TakesCoded {
+        @FanoutHandler("codes")
+        void on(Coded event) {}
+    }
+
+    @Test
+    void a_variable_or_a_missing_bean_is_refused_at_the_start() {
+        assertRefused(runner(TakesVariable.class), "#orderId is not defined", "without #");
+        assertRefused(runner(TakesCoded.class), "no bean 'shop'", "declare that bean");
+    }
+
+    @Test
+    void root_this_and_a_declared_bean_pass_the_start() {
+        runner(TakesCoded.class).withBean("shop", Names.class).run(context -> {
+            publish(context, new Coded("7", "north"));
+
+            assertThat(database.column("select tenant || ' ' || id from fanout.entity"))
+                    .containsExactly("north 7");
+        });
+    }
+
+    sealed interface Movement {}
+
+    record Charge(int cents) implements Movement {}
+
+    @FanoutEvent(type = "order.booked", entity = "order", id = "id")
+    record Booked(String id, Movement movement) {}
+
+    @Test
+    void a_sealed_field_is_refused_with_one_reason_and_one_remedy() {
+        runner().run(context -> assertThatThrownBy(() -> publish(context, new Booked("1", new Charge(500))))
+                .hasMessageContaining(
+                        "can't be stored as JSON: " + Booked.class.getName() + ".movement would lose its class")
+                .hasMessageEndingWith("Put @JsonTypeInfo and @JsonSubTypes on that type, or declare a concrete class"));
+    }
+
     static class TakesPayments {
         @FanoutHandler("payments")
         void on(Payment payment) {
