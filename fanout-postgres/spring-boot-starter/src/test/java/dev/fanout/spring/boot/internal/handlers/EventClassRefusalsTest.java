@@ -15,6 +15,8 @@ import com.example.eventclasses.inherited.InheritingEvents.Payment;
 import com.example.eventclasses.inherited.InheritingEvents.Refund;
 import com.example.eventclasses.inherited.InheritingEvents.Reviewed;
 import com.example.eventclasses.misspelled.MisspelledEvents;
+import com.example.eventclasses.published.PublishedEvents;
+import com.example.eventclasses.read.ReadEvents;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import dev.fanout.Codec;
 import dev.fanout.StartRefusedException;
@@ -84,6 +86,36 @@ class EventClassRefusalsTest {
     void the_expressions_of_a_class_that_a_handler_takes_are_checked_too() {
         assertRefused(runner(TakesBadTenant.class), "BadTenant", "no property shopp");
         assertRefused(runner(TakesBadSyntax.class), "BadSyntax", "not a SpEL expression");
+    }
+
+    @FanoutEvent(type = "order.placed", entity = "order", id = "id")
+    record Placed(String id, long cents) {}
+
+    static class TakesAmounts {
+        @FanoutHandler("amounts")
+        void on(ReadEvents.Amount amount) {
+            RECEIVED.add(amount.getClass());
+        }
+    }
+
+    static class TakesPublished {
+        @FanoutHandler("published")
+        void on(PublishedEvents.Shipped shipped) {}
+    }
+
+    @Test
+    void a_class_that_is_only_read_may_omit_its_id_and_fails_only_when_it_is_published() {
+        runner(ReadEvents.class, TakesAmounts.class).run(context -> {
+            publish(context, new Placed("1", 5));
+
+            awaitReceived(ReadEvents.Amount.class);
+            assertThatThrownBy(() -> publish(context, new ReadEvents.Amount(5))).hasMessageContaining("no property id");
+        });
+    }
+
+    @Test
+    void a_class_that_the_application_takes_and_also_creates_needs_its_id() {
+        assertRefused(runner(PublishedEvents.class, TakesPublished.class), "Shipped", "no property oderId");
     }
 
     @FanoutEvent(type = "day.closed", entity = "order", id = "day", tenant = "month")
