@@ -99,8 +99,9 @@ public final class PropertySets {
             throw new StartRefusedException(
                     """
                     the handler '%s' reads '%s' as %s, which drops the properties %s and adds %s, so renamed values \
-                    would arrive empty. Nothing was changed. For a rename, add @JsonAlias("%6$s") or an upcaster. \
-                    For an unrelated removal, add @JsonIgnoreProperties("%6$s") to the class\
+                    would arrive empty. Nothing was changed. Keep the stored name with @JsonProperty("%6$s"), or add \
+                    an upcaster. @JsonAlias("%6$s") is safe only if no older release reads the new events, also after \
+                    a rollback. For an unrelated removal, add @JsonIgnoreProperties("%6$s") to the class\
                     """.formatted(reader.child(), reader.route(), type, dropped, added, dropped.getFirst()));
         }
     }

@@ -168,7 +168,26 @@ class RenamedPropertiesTest {
 
         assertThat(refusal(release(ProductHandler.class)))
                 .contains("'sales'", TYPE, Product.class.getName(), "drops the properties [item] and adds [product]")
-                .contains("@JsonAlias(\"item\")", "upcaster", "@JsonIgnoreProperties(\"item\")");
+                .containsSubsequence("@JsonProperty(\"item\")", "upcaster", "@JsonAlias(\"item\")")
+                .contains("no older release reads the new events", "rollback", "@JsonIgnoreProperties(\"item\")");
+        assertThat(sets()).containsExactly("properties/order.placed/1/id, item");
+    }
+
+    @FanoutEvent(type = TYPE, entity = "order", id = "id")
+    record KeptName(String id, @JsonProperty("item") String product) {}
+
+    static class KeptNameHandler {
+        @FanoutHandler("sales")
+        void on(KeptName event) {}
+    }
+
+    @Test
+    void aRenameThatKeepsTheStoredNameStartsWithTheSameSet() {
+        database.execute("create table sale (id text primary key)");
+        starts(release(ItemHandler.class));
+
+        starts(release(KeptNameHandler.class));
+
         assertThat(sets()).containsExactly("properties/order.placed/1/id, item");
     }
 
