@@ -14,6 +14,7 @@ import com.fasterxml.jackson.databind.deser.ValueInstantiator;
 import com.fasterxml.jackson.databind.deser.impl.UnsupportedTypeDeserializer;
 import com.fasterxml.jackson.databind.deser.std.ContainerDeserializerBase;
 import com.fasterxml.jackson.databind.ser.std.BeanSerializerBase;
+import java.io.IOException;
 import java.lang.reflect.Type;
 import java.util.Collections;
 import java.util.IdentityHashMap;
@@ -78,18 +79,33 @@ final class Jackson2DecodeCheck {
 
     boolean losesProperties(Class<?> subclass, Class<?> base) {
         try {
+            if (!(decodedAs(subclass, base) instanceof Class<?> decoded)) {
+                return true;
+            }
             Set<String> lost = new TreeSet<>();
             var writers = mapper.getSerializerProviderInstance();
             writers.findValueSerializer(subclass).properties().forEachRemaining(one -> lost.add(one.getName()));
-            writers.findValueSerializer(base).properties().forEachRemaining(one -> lost.remove(one.getName()));
-            var root = root(base);
+            writers.findValueSerializer(decoded).properties().forEachRemaining(one -> lost.remove(one.getName()));
+            var root = context.findContextualValueDeserializer(mapper.constructType(decoded), null);
             var reader = root instanceof Jackson2Restorer.Restoring ? root.getDelegatee() : root;
             return !lost.isEmpty()
                     && reader instanceof BeanDeserializerBase bean
+                    && context.getConfig().introspect(bean.getValueType()).findAnySetterAccessor() == null
                     && !bean.getValueInstantiator().canCreateUsingDelegate();
-        } catch (JsonMappingException _) {
+        } catch (IOException _) {
             return false; // encoding or decoding reports it
         }
+    }
+
+    private @Nullable Class<?> decodedAs(Class<?> subclass, Class<?> base) throws IOException {
+        var reader = context.getConfig().findTypeDeserializer(mapper.constructType(base));
+        var writer = mapper.getSerializerProviderInstance().findTypeSerializer(mapper.constructType(subclass));
+        if (reader == null || writer == null || !PayloadClasses.isBuiltIn(writer.getTypeIdResolver())) {
+            return reader == null ? base : subclass; // deduction and custom resolvers need an instance
+        }
+        String id = writer.getTypeIdResolver().idFromValueAndType(null, subclass);
+        var selected = reader.getTypeIdResolver().typeFromId(context, id);
+        return selected == null ? reader.getDefaultImpl() : selected.getRawClass();
     }
 
     private static @Nullable String lostFields(BeanDeserializerBase bean) {

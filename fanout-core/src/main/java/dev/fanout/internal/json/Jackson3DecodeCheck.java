@@ -86,18 +86,33 @@ final class Jackson3DecodeCheck {
 
     boolean losesProperties(Class<?> subclass, Class<?> base) {
         try {
+            if (!(decodedAs(subclass, base) instanceof Class<?> decoded)) {
+                return true;
+            }
             Set<String> lost = new TreeSet<>();
             var writers = mapper._serializationContext();
             writers.findValueSerializer(subclass).properties().forEachRemaining(one -> lost.add(one.getName()));
-            writers.findValueSerializer(base).properties().forEachRemaining(one -> lost.remove(one.getName()));
-            var root = root(base);
+            writers.findValueSerializer(decoded).properties().forEachRemaining(one -> lost.remove(one.getName()));
+            var root = context.findContextualValueDeserializer(mapper.constructType(decoded), null);
             var reader = root instanceof Jackson3Restorer.Restoring ? root.getDelegatee() : root;
             return !lost.isEmpty()
                     && reader instanceof BeanDeserializerBase bean
+                    && !bean.hasAnySetter()
                     && !bean.getValueInstantiator().canCreateUsingDelegate();
         } catch (DatabindException _) {
             return false; // encoding or decoding reports it
         }
+    }
+
+    private @Nullable Class<?> decodedAs(Class<?> subclass, Class<?> base) {
+        var reader = context.findTypeDeserializer(mapper.constructType(base));
+        var writer = mapper._serializationContext().findTypeSerializer(mapper.constructType(subclass));
+        if (reader == null || writer == null || !PayloadClasses.isBuiltIn(writer.getTypeIdResolver())) {
+            return reader == null ? base : subclass; // deduction and custom resolvers need an instance
+        }
+        String id = writer.getTypeIdResolver().idFromValueAndType(mapper._serializationContext(), null, subclass);
+        var selected = reader.getTypeIdResolver().typeFromId(context, id);
+        return selected == null ? reader.getDefaultImpl() : selected.getRawClass();
     }
 
     private static @Nullable String lostFields(BeanDeserializerBase bean) {

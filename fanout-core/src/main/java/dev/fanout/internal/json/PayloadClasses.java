@@ -186,4 +186,8 @@ final class PayloadClasses {
                 .flatMap(member -> Arrays.stream(member.getAnnotations()))
                 .anyMatch(annotation -> annotation.annotationType().getName().contains(".jackson."));
     }
+
+    static boolean isBuiltIn(@Nullable Object resolver) {
+        return resolver != null && resolver.getClass().getPackageName().endsWith(".databind.jsontype.impl");
+    }
 }

@@ -13,7 +13,7 @@ public interface PropertyNames {
     /** Returns the aliases by sorted name. Empty for a map, an abstract type, or a class with its own deserializer. */
     Map<String, List<String>> propertyNames(Class<?> type);
 
-    /** Returns whether a subclass writes further properties, and nothing selects it when its base class is decoded. */
+    /** Returns whether decoding a subclass as its base class would drop properties, or fail on an unknown type id. */
     boolean losesProperties(Class<?> subclass, Class<?> base);
 
     /** Returns the names that a class lists in {@code @JsonIgnoreProperties}. */

@@ -24,7 +24,7 @@ import java.lang.annotation.Target;
  * <p>A method that takes this class also receives each subclass that has an annotation of its own, unless another method of the
  * same handler takes that subclass. fanout finds the subclasses in the application's packages and in the package of the base
  * class, and refuses the publication of any other. A subclass that only inherits the annotation arrives as the base class,
- * unless the codec stores the class, as with {@code @JsonTypeInfo}. The start is refused if a handler would so lose a property.
+ * unless {@code @JsonTypeInfo} and {@code @JsonSubTypes} select it. The start is refused if a handler would so lose a property.
  *
  * <p>With {@code at-commit}, a rollback to a savepoint of {@code TransactionStatus} discards the events since that
  * savepoint, and an interceptor reads the version 0. The waiting events are appended early if they reach {@code

@@ -17,6 +17,7 @@ import com.example.eventclasses.inherited.InheritingEvents.Reviewed;
 import com.example.eventclasses.misspelled.MisspelledEvents;
 import com.example.eventclasses.published.PublishedEvents;
 import com.example.eventclasses.read.ReadEvents;
+import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import dev.fanout.Codec;
 import dev.fanout.StartRefusedException;
@@ -252,6 +253,30 @@ class EventClassRefusalsTest {
                 JsonMapper.builder().addMixIn(Payment.class, StoresClass.class).build());
 
         runner(TakesPayments.class).withBean(Codec.class, () -> codec).run(context -> {
+            publish(context, new CardPayment());
+
+            awaitReceived(CardPayment.class);
+        });
+    }
+
+    @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, defaultImpl = Payment.class)
+    interface StoresName {}
+
+    @JsonSubTypes(@JsonSubTypes.Type(CardPayment.class))
+    @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, defaultImpl = Payment.class)
+    interface ListsSubclass {}
+
+    @Test
+    void a_type_name_passes_only_if_it_selects_the_subclass() {
+        Codec unlisted = Codec.jackson3(
+                JsonMapper.builder().addMixIn(Payment.class, StoresName.class).build());
+        Codec listed = Codec.jackson3(JsonMapper.builder()
+                .addMixIn(Payment.class, ListsSubclass.class)
+                .build());
+
+        assertRefused(
+                runner(TakesPayments.class).withBean(Codec.class, () -> unlisted), "CardPayment", "@JsonSubTypes");
+        runner(TakesPayments.class).withBean(Codec.class, () -> listed).run(context -> {
             publish(context, new CardPayment());
 
             awaitReceived(CardPayment.class);
