@@ -79,11 +79,19 @@ final class Jackson2DecodeCheck {
 
     boolean losesProperties(Class<?> subclass, Class<?> base) {
         try {
-            if (!(decodedAs(subclass, base) instanceof Class<?> decoded)) {
-                return true;
+            var writers = mapper.getSerializerProviderInstance();
+            var reads = context.getConfig().findTypeDeserializer(mapper.constructType(base));
+            var writes = writers.findTypeSerializer(mapper.constructType(subclass));
+            Class<?> decoded = reads == null ? base : subclass; // deduction and custom resolvers need an instance
+            if (reads != null && writes != null && PayloadClasses.isBuiltIn(writes.getTypeIdResolver())) {
+                String id = writes.getTypeIdResolver().idFromValueAndType(null, subclass);
+                var selected = reads.getTypeIdResolver().typeFromId(context, id);
+                decoded = selected == null ? reads.getDefaultImpl() : selected.getRawClass();
+            }
+            if (decoded == null) {
+                return true; // an unknown type id fails each delivery
             }
             Set<String> lost = new TreeSet<>();
-            var writers = mapper.getSerializerProviderInstance();
             writers.findValueSerializer(subclass).properties().forEachRemaining(one -> lost.add(one.getName()));
             writers.findValueSerializer(decoded).properties().forEachRemaining(one -> lost.remove(one.getName()));
             var root = context.findContextualValueDeserializer(mapper.constructType(decoded), null);
@@ -95,17 +103,6 @@ final class Jackson2DecodeCheck {
         } catch (IOException _) {
             return false; // encoding or decoding reports it
         }
-    }
-
-    private @Nullable Class<?> decodedAs(Class<?> subclass, Class<?> base) throws IOException {
-        var reader = context.getConfig().findTypeDeserializer(mapper.constructType(base));
-        var writer = mapper.getSerializerProviderInstance().findTypeSerializer(mapper.constructType(subclass));
-        if (reader == null || writer == null || !PayloadClasses.isBuiltIn(writer.getTypeIdResolver())) {
-            return reader == null ? base : subclass; // deduction and custom resolvers need an instance
-        }
-        String id = writer.getTypeIdResolver().idFromValueAndType(null, subclass);
-        var selected = reader.getTypeIdResolver().typeFromId(context, id);
-        return selected == null ? reader.getDefaultImpl() : selected.getRawClass();
     }
 
     private static @Nullable String lostFields(BeanDeserializerBase bean) {

@@ -86,11 +86,19 @@ final class Jackson3DecodeCheck {
 
     boolean losesProperties(Class<?> subclass, Class<?> base) {
         try {
-            if (!(decodedAs(subclass, base) instanceof Class<?> decoded)) {
-                return true;
+            var writers = mapper._serializationContext();
+            var reads = context.findTypeDeserializer(mapper.constructType(base));
+            var writes = writers.findTypeSerializer(mapper.constructType(subclass));
+            Class<?> decoded = reads == null ? base : subclass; // deduction and custom resolvers need an instance
+            if (reads != null && writes != null && PayloadClasses.isBuiltIn(writes.getTypeIdResolver())) {
+                String id = writes.getTypeIdResolver().idFromValueAndType(writers, null, subclass);
+                var selected = reads.getTypeIdResolver().typeFromId(context, id);
+                decoded = selected == null ? reads.getDefaultImpl() : selected.getRawClass();
+            }
+            if (decoded == null) {
+                return true; // an unknown type id fails each delivery
             }
             Set<String> lost = new TreeSet<>();
-            var writers = mapper._serializationContext();
             writers.findValueSerializer(subclass).properties().forEachRemaining(one -> lost.add(one.getName()));
             writers.findValueSerializer(decoded).properties().forEachRemaining(one -> lost.remove(one.getName()));
             var root = context.findContextualValueDeserializer(mapper.constructType(decoded), null);
@@ -102,17 +110,6 @@ final class Jackson3DecodeCheck {
         } catch (DatabindException _) {
             return false; // encoding or decoding reports it
         }
-    }
-
-    private @Nullable Class<?> decodedAs(Class<?> subclass, Class<?> base) {
-        var reader = context.findTypeDeserializer(mapper.constructType(base));
-        var writer = mapper._serializationContext().findTypeSerializer(mapper.constructType(subclass));
-        if (reader == null || writer == null || !PayloadClasses.isBuiltIn(writer.getTypeIdResolver())) {
-            return reader == null ? base : subclass; // deduction and custom resolvers need an instance
-        }
-        String id = writer.getTypeIdResolver().idFromValueAndType(mapper._serializationContext(), null, subclass);
-        var selected = reader.getTypeIdResolver().typeFromId(context, id);
-        return selected == null ? reader.getDefaultImpl() : selected.getRawClass();
     }
 
     private static @Nullable String lostFields(BeanDeserializerBase bean) {
