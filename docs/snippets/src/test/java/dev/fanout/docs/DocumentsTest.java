@@ -24,7 +24,7 @@ class DocumentsTest {
 
     /** Remove a page from this list when it loses that section, and add none. */
     private static final List<String> PAGES_WITH_A_LIST_OF_EXCEPTIONS =
-            List.of("run-a-long-job.md", "run-every-night.md");
+            List.of("run-every-night.md");
 
     @Test
     void every_link_leads_to_a_file_and_a_heading_that_are_there() throws IOException {
