@@ -12,7 +12,7 @@ public interface Consumer extends AutoCloseable {
      *
      * @param timeout the maximum time to wait; zero or less does not wait
      * @return whether all items were settled in time. A remaining item is settled when its handler returns if the
-     *     engine is still open, and is otherwise redelivered when its lease expires
+     *     engine is still open, and is otherwise released by {@link Fanout#close(Duration)}
      * @throws IllegalStateException if called from an engine callback such as the handler, which would wait for itself
      */
     boolean stop(Duration timeout);

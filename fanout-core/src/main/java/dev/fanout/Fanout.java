@@ -905,11 +905,13 @@ public final class Fanout<T> implements AutoCloseable {
      * <p>A projection, filter function or listener cannot close the engine that calls it, because it would wait for
      * itself. Close the engine from an application thread instead.
      *
-     * <p>If the database does not respond, this method returns at most three seconds after the timeout.
+     * <p>If the database does not respond, this method returns at most three seconds after the timeout, or four if it
+     * interrupts a consumer.
      *
      * @param timeout how long running deliveries may take; zero or less does not wait
      * @return whether all deliveries finished in time. The remaining ones are interrupted, and another node delivers
-     *     their events again. A warning names each queue item whose call was still running
+     *     their events again. A warning names each queue item whose call was still running. Such an item counts no
+     *     failure, and is due at once if its call ends within half a second, or else after one lease
      * @throws IllegalStateException if called on an engine thread; nothing was closed
      */
     public boolean close(Duration timeout) {

@@ -49,6 +49,12 @@ public final class CallThread extends Thread {
         }
     }
 
+    /** Returns whether a thread is in {@link System#exit}, where it waits for the shutdown hooks. */
+    public static boolean isExiting(Thread thread) {
+        return Stream.of(thread.getStackTrace())
+                .anyMatch(frame -> frame.getClassName().equals("java.lang.Shutdown"));
+    }
+
     /** Returns whether the current thread's call has noticed an interrupt so far. False on another kind of thread. */
     public static boolean hasNoticed() {
         return currentThread() instanceof CallThread own && own.noticed();

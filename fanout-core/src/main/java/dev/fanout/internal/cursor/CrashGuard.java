@@ -3,6 +3,7 @@ package dev.fanout.internal.cursor;
 
 import dev.fanout.Event;
 import dev.fanout.Outcome;
+import dev.fanout.internal.call.CallThread;
 import dev.fanout.internal.delivery.DeliveryResult;
 import dev.fanout.internal.delivery.OwnedPartition;
 import dev.fanout.internal.delivery.TimeSlice;
@@ -13,7 +14,6 @@ import dev.fanout.internal.runtime.Deadline;
 import dev.fanout.internal.runtime.SanitizingLogger;
 import dev.fanout.internal.store.Leases;
 import java.time.Duration;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -146,8 +146,7 @@ final class CrashGuard {
     /** Closes the note of a call that outlasts a shutdown, unless that call has caused it with {@link System#exit}. */
     void abandonCall() {
         openNotes.forEach((event, thread) -> {
-            if (Arrays.stream(thread.getStackTrace())
-                    .noneMatch(frame -> frame.getClassName().equals("java.lang.Shutdown"))) {
+            if (!CallThread.isExiting(thread)) {
                 Objects.requireNonNull(notes).closeNote(partition.lease(), event, crashes.getOrDefault(event, 0));
             }
         });

@@ -26,6 +26,12 @@ public final class CloseTimeout {
         deadline = platform.nanoTime() + AsyncCalls.nanos(timeout);
     }
 
+    /** Returns whether a timeout was started and has passed, so that {@link #left} is only the minimum. */
+    public boolean hasPassed() {
+        Long end = deadline;
+        return end != null && end - platform.nanoTime() <= 0;
+    }
+
     /** Returns the rest of the timeout, if one was started. */
     public Optional<Duration> left() {
         return Optional.ofNullable(deadline)
