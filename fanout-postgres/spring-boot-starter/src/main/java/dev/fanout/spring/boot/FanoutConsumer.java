@@ -8,26 +8,27 @@ import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 import org.springframework.aot.hint.annotation.Reflective;
+import org.springframework.core.annotation.AliasFor;
 import org.springframework.stereotype.Component;
 
 /**
- * Declares a bean as a consumer of a queue. On a class it also makes the class a component. On a {@code @Bean} method it applies to
- * the returned bean.
+ * Runs a method as a job for each event of its parameter's class, from a queue that all replicas share.
  *
  * <pre>
- * &#64;FanoutConsumer(queue = "emails", stream = "orders", concurrency = "4")
- * class Emails {
- *     &#64;OnEvent("order.placed")
- *     void confirm(OrderPlaced payload) {
- *         mailer.send(payload.customer());
- *     }
+ * &#64;FanoutConsumer("exports")
+ * void run(ExportRequested export) {
+ *     reports.write(export.id());
  * }
  * </pre>
  *
- * <p>The bean either has {@link OnEvent} methods or implements {@link dev.fanout.ConsumerSpec.Handler}. It handles each item at
- * least once, outside any transaction of the engine. The consumer starts and stops with the application context, and does not run
- * in append-only mode.
- * A method may also take the {@link dev.fanout.Queue.Item}.
+ * <p>The method follows the rules of a {@link FanoutHandler}, except that it takes no list and may take the {@link
+ * dev.fanout.Queue.Item}. Methods with one name form one consumer, also across beans, and any of them may set an attribute.
+ *
+ * <p>On a class, which it makes a component, or on a {@code @Bean} method, it declares the bean as the consumer. That bean either
+ * has {@link OnEvent} methods or implements {@link dev.fanout.ConsumerSpec.Handler}.
+ *
+ * <p>A consumer handles each item at least once, outside any transaction of the engine. It starts and stops with the application
+ * context, and does not run in append-only mode.
  *
  * <p>By default the starter gives each tenant a FIFO instance that receives the bean's event types. To consume instances that
  * the application registers, set {@link #instance()} to {@link #ALL_INSTANCES}.
@@ -52,21 +53,42 @@ public @interface FanoutConsumer {
     String ALL_TENANTS = "*";
 
     /**
-     * The queue to consume.
+     * The queue to declare and consume. Each replica runs eight jobs at once by default, in order per entity.
      *
-     * @return the name of the child
+     * @return the queue's name, or empty if {@link #queue()} is set
+     * @since 0.14.0
      */
-    String queue();
+    @AliasFor("name") // without an alias, Spring would take the value for the name of the component
+    String value() default "";
 
     /**
-     * The stream that feeds the queue. Setting it declares the queue.
+     * An alias for {@link #value()}.
      *
-     * @return the name of a declared stream, or empty if the queue is declared elsewhere
+     * @return the queue's name
+     * @since 0.14.0
+     */
+    @AliasFor("value")
+    String name() default "";
+
+    /**
+     * The queue to consume, instead of {@link #value()}. Only for a class or a {@code @Bean} method. It declares the queue only
+     * together with {@link #stream()}, and by default all replicas together run one job at a time.
+     *
+     * @return the queue's name, or empty if {@link #value()} is set
+     */
+    String queue() default "";
+
+    /**
+     * The stream that feeds the queue. With {@link #value()}, the event classes select it by default, as {@link
+     * FanoutHandler#stream()} describes. A queue that gains an entity type then moves to a stream of its own, with its items. That
+     * start is refused while an instance lags behind the queue, or its filter function has failed for an entity.
+     *
+     * @return the name of a declared stream, or empty to infer it or if the queue is declared elsewhere
      */
     String stream() default "";
 
     /**
-     * The previous name of the queue, whose instances and items it keeps. Requires {@link #stream()}.
+     * The previous name of the queue, whose instances and items it keeps. The bean must declare the queue.
      *
      * @return the name, or empty if the queue was not renamed
      * @see dev.fanout.ChildSpec#renamedFrom(String)
@@ -74,7 +96,7 @@ public @interface FanoutConsumer {
     String renamedFrom() default "";
 
     /**
-     * How long after its publication an event is enqueued. Requires {@link #stream()}.
+     * How long after its publication an event is enqueued. The bean must declare the queue.
      *
      * @return a duration such as {@code 30s} or {@code PT15M}
      */
@@ -82,7 +104,7 @@ public @interface FanoutConsumer {
 
     /**
      * Whether the stream's retention may remove events that the queue or a full instance has not read, as suits click statistics. By default
-     * they wait, however long it is paused or failing. Requires {@link #stream()}.
+     * they wait, however long it is paused or failing. The bean must declare the queue.
      *
      * @return true to lose them instead; the status counts them
      * @see dev.fanout.ChildSpec#dropBehind()
@@ -91,7 +113,7 @@ public @interface FanoutConsumer {
     boolean dropBehind() default false;
 
     /**
-     * The intervals at which a failing item is retried in its place, instead of the default three days. Requires {@link #stream()}.
+     * The intervals at which a failing item is retried in its place, instead of the default three days. The bean must declare the queue.
      * After three days, the item is listed as dead between its retries, and still holds back its entity. The schedule also requeues an
      * item that died of manual failures or expired leases.
      *
@@ -102,7 +124,7 @@ public @interface FanoutConsumer {
     String retrySchedule() default "";
 
     /**
-     * The exceptions to retry although {@link #noRetryOn} covers them. Requires {@link #stream()}.
+     * The exceptions to retry although {@link #noRetryOn} covers them. The bean must declare the queue.
      *
      * @return classes that match an exception or any of its causes
      * @see dev.fanout.ChildSpec#retryOn
@@ -110,7 +132,7 @@ public @interface FanoutConsumer {
     Class<? extends Throwable>[] retryOn() default {};
 
     /**
-     * The exceptions that make an item dead at once. Requires {@link #stream()}.
+     * The exceptions that make an item dead at once. The bean must declare the queue.
      *
      * @return classes that match an exception or any of its causes
      * @see dev.fanout.ChildSpec#noRetryOn
@@ -119,7 +141,7 @@ public @interface FanoutConsumer {
 
     /**
      * The number of failed calls after which an item is dead, and its entity's later items pass it. Without it, a failing item is
-     * retried for three days, and they wait. Requires {@link #stream()}.
+     * retried for three days, and they wait. The bean must declare the queue.
      *
      * <p>Every exception of the method counts, also in an outage, and also a lock timeout in its own transaction. An {@code
      * OutageException}, {@code Outcome.retry}, {@code Outcome.unknown}, a shutdown, an expired lease and a manual {@code fail} do not.
@@ -131,7 +153,7 @@ public @interface FanoutConsumer {
     String maxAttempts() default "";
 
     /**
-     * Whether each instance is one target, such as a webhook's endpoint. Requires {@link #stream()}.
+     * Whether each instance is one target, such as a webhook's endpoint. The bean must declare the queue.
      *
      * @return true to pause a whole instance after transient failures or a deferral
      * @see dev.fanout.ChildSpec#backOffByInstance()
@@ -140,8 +162,7 @@ public @interface FanoutConsumer {
     boolean backOffByInstance() default false;
 
     /**
-     * The most items that each instance of this bean delivers, on all nodes together. Requires {@link #stream()} on a
-     * bean of the queue.
+     * The most items that each instance of this bean delivers, on all nodes together. A bean must declare the queue.
      *
      * @return a rate such as {@code 50/s}, {@code 100/min} or {@code 1000/h}; empty for no limit
      * @see dev.fanout.ChildSpec#instanceRate(dev.fanout.Rate)
@@ -161,7 +182,7 @@ public @interface FanoutConsumer {
      * and {@link #inFlight()} and {@link #rate()} apply to each of them. The bean leaves alone an instance that was declared or
      * registered for its tenant, or that {@link #ALL_TENANTS} created before 0.13. One deploy with {@code ALL_TENANTS} takes those over.
      *
-     * <p>That needs a bean that sets {@link #stream()}, and is the application's only consumer of the queue. Any other bean without
+     * <p>That needs a bean that declares the queue, and is the application's only consumer of the queue. Any other bean without
      * a tenant serves the default tenant, and another tenant's event causes the error {@code ignored_tenant}. Set {@code "default"}
      * to ignore other tenants on purpose.
      *
@@ -188,14 +209,14 @@ public @interface FanoutConsumer {
     /**
      * How many items this process handles at a time.
      *
-     * @return 1 to 1,000
+     * @return 1 to 1,000, or empty for 8 with {@link #value()} and 1 with {@link #queue()}
      */
-    String concurrency() default "1";
+    String concurrency() default "";
 
     /**
      * How many items of the instance all processes together may claim at a time.
      *
-     * @return 1 to 10,000, or empty for the value of {@link #concurrency()}
+     * @return 1 to 10,000, or empty for 10,000 with {@link #value()} and the {@link #concurrency()} with {@link #queue()}
      */
     String inFlight() default "";
 

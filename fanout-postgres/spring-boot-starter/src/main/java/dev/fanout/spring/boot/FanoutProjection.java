@@ -15,7 +15,7 @@ import org.springframework.stereotype.Component;
  * to the returned bean.
  *
  * <pre>
- * &#64;FanoutProjection(name = "order-view", stream = "orders", transactional = true)
+ * &#64;FanoutProjection(name = "order-view", transactional = true)
  * class OrderView {
  *     &#64;OnEvent("order.placed")
  *     void placed(OrderPlaced payload, Event event) {
@@ -54,11 +54,12 @@ public @interface FanoutProjection {
     String renamedFrom() default "";
 
     /**
-     * The stream to read.
+     * The stream to read. By default, the {@link FanoutEvent} classes of the bean's event types select it, as {@link
+     * FanoutHandler#stream()} describes. A bean that takes events of any type must name it.
      *
-     * @return the name of a declared stream
+     * @return the name of a declared stream, or empty to infer it
      */
-    String stream();
+    String stream() default "";
 
     /**
      * Whether the bean runs in the transaction that moves the cursor, so that its database writes happen exactly once. Otherwise

@@ -29,8 +29,13 @@ import org.springframework.aot.hint.annotation.Reflective;
 @Reflective(HandlerHints.class)
 public @interface FanoutSubscriber {
 
-    /** {@return the stream's name} */
-    String stream();
+    /**
+     * The stream to read. By default, the {@link FanoutEvent} classes of the method's event types select it at the start, which is
+     * refused unless one stream carries them all. Restart the subscriber if another service begins to declare a stream for them.
+     *
+     * @return the stream's name, or empty to infer it
+     */
+    String stream() default "";
 
     /**
      * The method of the same bean that is called when events were missed. It is also called whenever the application context

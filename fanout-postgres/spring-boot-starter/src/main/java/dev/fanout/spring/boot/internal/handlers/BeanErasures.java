@@ -7,6 +7,8 @@ import dev.fanout.FanoutException;
 import dev.fanout.Status.Problem;
 import dev.fanout.internal.bridge.EngineAccess;
 import dev.fanout.internal.bridge.SkippedErasures;
+import dev.fanout.spring.boot.FanoutConsumer;
+import dev.fanout.spring.boot.OnEvent;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -107,9 +109,11 @@ final class BeanErasures {
             return "Add an Event parameter to that method, or a List<Event> if it takes a list, unless it has one."
                     + " Delete the entity's data if event.erased(). The payload is then null. Then " + then;
         }
-        return (methods.usesOnEvent()
+        String annotation = methods.uses(FanoutConsumer.class) ? "@FanoutConsumer" : "@FanoutHandler";
+        return (methods.uses(OnEvent.class)
                         ? "Give the bean an @OnEvent(\"" + type + "\") method"
-                        : "Give the bean a @FanoutHandler(\"" + child + "\") method for a @FanoutEvent of that type"
+                        : "Give the bean a " + annotation + "(\"" + child.split("/", 2)[0]
+                                + "\") method for a @FanoutEvent of that type"
                                 + " (with only the id and the tenant, and the same @Transactional as its other methods)")
                 + " that deletes the entity's data, unless it has one. Then " + then
                 + ". If the bean stores nothing, leave the method empty";

@@ -13,26 +13,39 @@ import dev.fanout.spring.boot.FanoutConsumer;
 import dev.fanout.spring.boot.internal.handlers.InvocableMethod.Role;
 import java.sql.Connection;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.springframework.core.io.ResourceLoader;
 
 /**
  * Translates a {@link FanoutConsumer} annotation into a queue, an instance and a consumer.
  *
- * @param queue the queue; it has no stream if it is declared elsewhere
+ * @param jobs the annotated methods, or none if the annotation applies to the bean
+ * @param queue the queue; it has no stream if that is inferred, or if the queue is declared elsewhere
  * @param instance the instance to register, or null to consume all instances
  * @param tenants the tenants that get the instance
  */
 record ConsumerDefinition(
         DeclaredBean bean,
+        FanoutConsumer annotation,
+        List<FanoutHandlerMethod> jobs,
         EventRoutes methods,
         ChildSpec<Connection> queue,
         @Nullable InstanceSpec instance,
         Tenants tenants,
         int concurrency,
         Duration lease) {
+
+    private static final int JOB_CONCURRENCY = 8;
+
+    /** The highest limit that an instance can have, so that only each replica's concurrency limits the jobs. */
+    private static final int JOB_IN_FLIGHT = 10_000;
 
     /** The tenants that a consumer serves. */
     enum Tenants {
@@ -47,12 +60,21 @@ record ConsumerDefinition(
     }
 
     static ConsumerDefinition of(DeclaredBean bean, FanoutConsumer annotation) {
-        EventRoutes methods = methods(bean, bean.type());
+        return of(bean, annotation, List.of());
+    }
+
+    static ConsumerDefinition of(DeclaredBean bean, FanoutConsumer annotation, List<FanoutHandlerMethod> jobs) {
+        boolean hasValue = !annotation.value().isEmpty();
+        if (hasValue != annotation.queue().isEmpty()) {
+            throw bean.refused("@FanoutConsumer needs either value or queue; name the queue as in"
+                    + " @FanoutConsumer(\"exports\"), without the attribute queue");
+        }
+        EventRoutes methods = jobs.isEmpty() ? methods(bean, bean.type()) : HandlerDefinition.routesOf(jobs);
         int concurrency = bean.attribute(
                 "concurrency",
                 annotation.concurrency(),
                 text -> ConsumerSpec.of(item -> Outcome.applied())
-                        .concurrency(DeclaredBean.number(text))
+                        .concurrency(text.isEmpty() ? (hasValue ? JOB_CONCURRENCY : 1) : DeclaredBean.number(text))
                         .concurrency());
         Duration lease = bean.attribute(
                 "lease",
@@ -64,8 +86,47 @@ record ConsumerDefinition(
             default -> Tenants.ONE;
         };
         ChildSpec<Connection> queue = queue(bean, annotation);
-        return new ConsumerDefinition(
-                bean, methods, queue, instance(bean, annotation, methods, concurrency), tenants, concurrency, lease);
+        InstanceSpec instance = instance(bean, annotation, methods, hasValue ? JOB_IN_FLIGHT : concurrency);
+        if (hasValue && instance == null && !methods.filter("").isAnyType()) {
+            // The application's filters may pass events that no method takes.
+            queue = queue.filter(methods.filter(""));
+        }
+        return new ConsumerDefinition(bean, annotation, jobs, methods, queue, instance, tenants, concurrency, lease);
+    }
+
+    boolean declaresQueue() {
+        return queue.stream() != null || !annotation.value().isEmpty();
+    }
+
+    Stream<DeclaredBean> beans() {
+        return jobs.isEmpty() ? Stream.of(bean) : jobs.stream().map(FanoutHandlerMethod::bean);
+    }
+
+    /** Describes a queue that names no stream. That stream also gets the event classes of the queue's other consumers. */
+    StreamReader reader(List<ConsumerDefinition> all, ResourceLoader resources) {
+        List<DeclaredBean> beans = new ArrayList<>();
+        SortedSet<String> entities = new TreeSet<>();
+        SortedSet<String> required = new TreeSet<>();
+        for (ConsumerDefinition one : all) {
+            Filter filter = one.instance == null ? one.queue.filter() : one.instance.filter();
+            boolean takesWhatComes = !one.declaresQueue() && (filter == null || filter.isAnyType());
+            if (one.queue.name().equals(queue.name()) && !takesWhatComes) {
+                one.beans().forEach(beans::add);
+                one.jobs.forEach(job -> entities.addAll(job.entities()));
+                one.jobs.forEach(job -> required.addAll(job.requiredEntities()));
+                if (one.jobs.isEmpty()) {
+                    required.addAll(EventClasses.entitiesOf(one.bean, filter, one.methods.payloadClasses(), resources));
+                }
+            }
+        }
+        entities.addAll(required);
+        return new StreamReader(beans, queue, "", entities, required, false);
+    }
+
+    Stream<MethodTransaction> transactions() {
+        return jobs.isEmpty()
+                ? methods.handlers().stream().flatMap(one -> MethodTransaction.of(bean, one.method()).stream())
+                : jobs.stream().flatMap(FanoutHandlerMethod::transactions);
     }
 
     /** Completes the definition once all consumers of the application are known. */
@@ -73,11 +134,13 @@ record ConsumerDefinition(
         long beans = all.stream()
                 .filter(one -> one.queue.name().equals(queue.name()))
                 .count();
-        boolean implied = tenants == Tenants.UNSPECIFIED && instance != null && queue.stream() != null && beans == 1;
+        boolean implied = tenants == Tenants.UNSPECIFIED && instance != null && declaresQueue() && beans == 1;
         // Only the queue's cursor finds the tenants of earlier events.
         boolean readsLog = (implied || tenants == Tenants.ALL) && startsAtBeginning();
         return new ConsumerDefinition(
                 bean,
+                annotation,
+                jobs,
                 methods,
                 readsLog ? queue.fromBeginning() : queue,
                 instance,
@@ -100,7 +163,9 @@ record ConsumerDefinition(
     }
 
     private static ChildSpec<Connection> queue(DeclaredBean bean, FanoutConsumer annotation) {
-        ChildAttributes named = ChildAttributes.named(bean, bean.toString(), "queue", annotation.queue());
+        ChildAttributes named = annotation.value().isEmpty()
+                ? ChildAttributes.named(bean, bean.toString(), "queue", annotation.queue())
+                : ChildAttributes.named(bean, bean.toString(), "value", annotation.value());
         ChildSpec<Connection> queue = named.renamedFrom(annotation.renamedFrom())
                 .optional("stream", annotation.stream(), ChildSpec::of)
                 .delay(annotation.delay())
@@ -111,16 +176,19 @@ record ConsumerDefinition(
                 .noRetryOn(annotation.noRetryOn())
                 .backOffByInstance(annotation.backOffByInstance())
                 .child();
+        if (queue.stream() != null || !annotation.value().isEmpty()) {
+            return queue.queue();
+        }
         String attribute = differentQueueAttribute(queue, named.child());
-        if (queue.stream() == null && attribute != null) {
+        if (attribute != null) {
             throw bean.refused(attribute + " belongs to the queue's declaration; set stream to declare the queue,"
                     + " or move " + attribute + " there");
         }
-        if (queue.stream() == null && !queue.delay().isZero()) {
+        if (!queue.delay().isZero()) {
             throw bean.refused(
                     "delay belongs to the queue's declaration; set stream to declare the queue, or remove delay");
         }
-        if (queue.stream() == null && queue.renamedFrom() != null) {
+        if (queue.renamedFrom() != null) {
             throw bean.refused("renamedFrom belongs to the queue's declaration; set stream to declare the queue, or"
                     + " move renamedFrom there");
         }
@@ -128,7 +196,7 @@ record ConsumerDefinition(
     }
 
     private static @Nullable InstanceSpec instance(
-            DeclaredBean bean, FanoutConsumer annotation, EventRoutes methods, int concurrency) {
+            DeclaredBean bean, FanoutConsumer annotation, EventRoutes methods, int inFlight) {
         if (bean.text("instance", annotation.instance()).equals(FanoutConsumer.ALL_INSTANCES)) {
             if (annotation.fromBeginning()
                     || !(annotation.tenant() + annotation.filter() + annotation.inFlight()).isEmpty()) {
@@ -148,7 +216,7 @@ record ConsumerDefinition(
         InstanceSpec instance = bean.attribute(
                         "inFlight",
                         annotation.inFlight(),
-                        text -> named.inFlight(text.isEmpty() ? concurrency : DeclaredBean.number(text)))
+                        text -> named.inFlight(text.isEmpty() ? inFlight : DeclaredBean.number(text)))
                 .filter(filter);
         return annotation.fromBeginning() ? instance.fromBeginning() : instance;
     }
@@ -169,21 +237,20 @@ record ConsumerDefinition(
             throw bean.refused(other.bean + " consumes the same items of queue '" + queue.name()
                     + "', and each item goes to only one of them; give each bean its own instance or queue");
         }
-        if (queue.stream() != null
-                && other.queue.stream() != null
-                && !(Objects.equals(queue.stream(), other.queue.stream())
-                        && queue.delay().equals(other.queue.delay()))) {
+        if (!declaresQueue() || !other.declaresQueue()) {
+            return;
+        }
+        if (!Objects.equals(queue.stream(), other.queue.stream())
+                || !queue.delay().equals(other.queue.delay())) {
             throw bean.refused(other.bean + " declares queue '" + queue.name()
                     + "' with another stream or delay; use the same values, or another queue");
         }
-        if (queue.stream() != null
-                && other.queue.stream() != null
-                && !Objects.equals(queue.renamedFrom(), other.queue.renamedFrom())) {
+        if (!Objects.equals(queue.renamedFrom(), other.queue.renamedFrom())) {
             throw bean.refused(other.bean + " declares queue '" + queue.name()
                     + "' with another renamedFrom; set the same value on both");
         }
         String attribute = differentQueueAttribute(queue, other.queue);
-        if (queue.stream() != null && other.queue.stream() != null && attribute != null) {
+        if (attribute != null) {
             throw bean.refused(other.bean + " declares queue '" + queue.name() + "' with another " + attribute
                     + "; set the same value on both");
         }
@@ -218,23 +285,36 @@ record ConsumerDefinition(
         return new BeanErasures(bean, methods, queue.name() + suffix, false, false);
     }
 
-    /** Obtains and checks the bean. */
-    ConsumerSpec consumer(Fanout<?> fanout, BeanErasures erasures) {
+    /** Obtains and checks the beans. */
+    private ConsumerSpec.Handler handler(Fanout<?> fanout, BeanErasures erasures) {
+        if (!jobs.isEmpty()) {
+            jobs.forEach(job -> job.checkDecodable(fanout.codec()));
+            return reporting(JobMethods.handler(jobs), fanout, erasures);
+        }
         Object target = bean.instance();
         EventRoutes invocable = methods(bean, DeclaredBean.targetClass(target)).invocableOn(bean, target, methods);
-        SkippedItems skipped = new SkippedItems(fanout, bean, queue.name());
-        ConsumerSpec.Handler handler = target instanceof ConsumerSpec.Handler own
+        return target instanceof ConsumerSpec.Handler own
                 ? item -> ProxyEntry.call(own, () -> own.handle(item))
-                : item -> {
-                    Event event = item.event();
-                    erasures.check(event);
-                    if (instance == null && !event.erased() && !invocable.handles(event.type())) {
-                        skipped.report(event);
-                    }
-                    return invocable.handle(target, event, item);
-                };
-        ConsumerSpec consumer =
-                ConsumerSpec.of(handler).concurrency(concurrency).lease(lease);
+                : reporting(item -> invocable.handle(target, item.event(), item), fanout, erasures);
+    }
+
+    /** Reports the items that no method takes. */
+    private ConsumerSpec.Handler reporting(ConsumerSpec.Handler handler, Fanout<?> fanout, BeanErasures erasures) {
+        SkippedItems skipped = new SkippedItems(fanout, bean, queue.name());
+        return item -> {
+            Event event = item.event();
+            erasures.check(event);
+            if (instance == null && !event.erased() && !methods.handles(event.type())) {
+                skipped.report(event);
+            }
+            return handler.handle(item);
+        };
+    }
+
+    ConsumerSpec consumer(Fanout<?> fanout, BeanErasures erasures) {
+        ConsumerSpec consumer = ConsumerSpec.of(handler(fanout, erasures))
+                .concurrency(concurrency)
+                .lease(lease);
         if (instance == null || tenants == Tenants.ALL) {
             return consumer;
         }

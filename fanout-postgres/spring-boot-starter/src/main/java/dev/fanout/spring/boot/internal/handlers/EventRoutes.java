@@ -331,8 +331,8 @@ final class EventRoutes {
         return erasing == null || erasing.equals(route);
     }
 
-    boolean usesOnEvent() {
-        return handlers().stream().anyMatch(one -> AnnotatedElementUtils.hasAnnotation(one.method(), OnEvent.class));
+    boolean uses(Class<? extends Annotation> annotation) {
+        return handlers().stream().anyMatch(one -> AnnotatedElementUtils.hasAnnotation(one.method(), annotation));
     }
 
     boolean canReset() {

@@ -62,6 +62,7 @@ public final class MissingDataSource implements SmartInitializingSingleton {
     private static boolean receivesEvents(DeclaredBean bean) {
         return bean.annotation(FanoutProjection.class) != null
                 || bean.annotation(FanoutConsumer.class) != null
+                || EventRoutes.annotated(bean, FanoutConsumer.class).stream().anyMatch(JobMethods::isJob)
                 || !EventRoutes.annotated(bean, FanoutHandler.class).isEmpty()
                 || !EventRoutes.annotated(bean, FanoutSubscriber.class).isEmpty();
     }

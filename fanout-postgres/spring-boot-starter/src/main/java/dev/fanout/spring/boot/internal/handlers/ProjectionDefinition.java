@@ -10,8 +10,10 @@ import dev.fanout.spring.boot.FanoutProjection;
 import dev.fanout.spring.boot.internal.handlers.InvocableMethod.Role;
 import dev.fanout.spring.boot.internal.sinks.ConfiguredSink;
 import java.sql.Connection;
+import java.util.List;
 import java.util.stream.Stream;
 import org.springframework.core.ResolvableType;
+import org.springframework.core.io.ResourceLoader;
 
 /** Translates a {@link FanoutProjection} annotation into the declaration of a child. */
 record ProjectionDefinition(
@@ -61,6 +63,14 @@ record ProjectionDefinition(
                 && (sink == null || !sink.declaresStart());
     }
 
+    /** Describes a projection that names no stream. */
+    StreamReader reader(ResourceLoader resources) {
+        var entities = EventClasses.entitiesOf(
+                bean, child.filter(), projection.methods().payloadClasses(), resources);
+        return new StreamReader(
+                List.of(bean), child, "", entities, entities, impliesHistory() && !child.isFromBeginning());
+    }
+
     /** Obtains and checks the bean. */
     void resolve() {
         Object instance = projection.delegate();
@@ -90,7 +100,7 @@ record ProjectionDefinition(
     private static ChildSpec<Connection> options(DeclaredBean bean, FanoutProjection annotation, EventRoutes methods) {
         ChildSpec<Connection> child = ChildAttributes.named(bean, bean.toString(), "name", annotation.name())
                 .renamedFrom(annotation.renamedFrom())
-                .required("stream", annotation.stream(), ChildSpec::of)
+                .optional("stream", annotation.stream(), ChildSpec::of)
                 .delay(annotation.delay())
                 .dropBehind(annotation.dropBehind())
                 .retrySchedule(annotation.retrySchedule())

@@ -5,7 +5,6 @@ import dev.fanout.ChildSpec;
 import dev.fanout.InstanceSpec;
 import dev.fanout.Rate;
 import dev.fanout.StartRefusedException;
-import dev.fanout.spring.boot.FanoutConsumer;
 import dev.fanout.spring.boot.FanoutProjection;
 import dev.fanout.spring.boot.internal.FanoutProperties;
 import dev.fanout.spring.boot.internal.RelaxedNames;
@@ -102,8 +101,7 @@ final class RateDefinitions {
     }
 
     private static Optional<Rate> rateOf(ConsumerDefinition consumer) {
-        FanoutConsumer annotation = Objects.requireNonNull(consumer.bean().annotation(FanoutConsumer.class));
-        return attribute(consumer.bean(), "rate", annotation.rate());
+        return attribute(consumer.bean(), "rate", consumer.annotation().rate());
     }
 
     private static Optional<Rate> attribute(DeclaredBean bean, String name, String text) {

@@ -51,7 +51,11 @@ public final class SubscriberBeans implements SmartInitializingSingleton, SmartL
     public synchronized void afterSingletonsInstantiated() {
         for (DeclaredBean bean : DeclaredBean.all(factory, properties)) {
             EventRoutes.annotated(bean, FanoutSubscriber.class)
-                    .forEach(method -> methods.add(new SubscriberMethod(fanout, bean, method)));
+                    .forEach(method -> methods.add(new SubscriberMethod(
+                            fanout,
+                            bean,
+                            method,
+                            factory.getBean(HandlerRegistry.class).streamOf(bean, method))));
         }
     }
 

@@ -17,11 +17,13 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.core.annotation.AnnotatedElementUtils;
+import org.springframework.core.io.ResourceLoader;
 
 /** A checked {@link FanoutSubscriber} method with its gap method. */
 final class SubscriberMethod implements Subscriber {
@@ -37,14 +39,14 @@ final class SubscriberMethod implements Subscriber {
     private final InvocableMethod handler;
     private final InvocableMethod gapHandler;
     private final @Nullable Type payload;
-    private final Map<String, InvocableMethod> bySubclassType = new TreeMap<>();
+    private final Map<String, InvocableMethod> bySubclassType;
     private final String stream;
     private final Filter filter;
     private final @Nullable String tenant;
     private volatile boolean stopped;
     private volatile CompletableFuture<Void> lastCall = CompletableFuture.completedFuture(null);
 
-    SubscriberMethod(Fanout<?> fanout, DeclaredBean bean, Method method) {
+    SubscriberMethod(Fanout<?> fanout, DeclaredBean bean, Method method, String stream) {
         FanoutSubscriber annotation = annotationOf(method);
         if (!bean.factory().isSingleton(bean.name())) {
             throw bean.refused(method, "a subscription calls one object; make the bean a singleton");
@@ -64,16 +66,9 @@ final class SubscriberMethod implements Subscriber {
         this.gapHandler =
                 InvocableMethod.onGap(bean, bean.type(), gapMethods.getFirst()).invocableOn(bean, instance);
         this.payload = handler.payloadType();
-        this.stream = bean.text("stream", annotation.stream());
-        if (payload != null && annotation.types().length == 0) {
-            EventClasses.subclassesByType(payload, bean.factory()).forEach((type, subclass) -> {
-                if (EventRoutes.annotated(bean, FanoutSubscriber.class).stream()
-                        .noneMatch(other -> isCloser(other, annotation, type))) {
-                    bySubclassType.put(type, handler.decodingTo(subclass));
-                }
-            });
-        }
-        this.filter = filter(method, annotation.types());
+        this.stream = stream;
+        this.bySubclassType = subclasses(bean, handler, annotation);
+        this.filter = filter(bean, handler, annotation);
         String only = bean.attribute(
                 "tenant", annotation.tenant(), text -> text.isEmpty() ? text : EntityRef.checkTenant(text));
         this.tenant = only.isEmpty() ? null : only;
@@ -101,10 +96,33 @@ final class SubscriberMethod implements Subscriber {
         return FallbackMethod.named(owner, annotationOf(subscriber).onGap());
     }
 
+    /** Returns the entity types of the events that a method receives. Creates no bean. */
+    static SortedSet<String> entitiesOf(DeclaredBean bean, Method method, ResourceLoader resources) {
+        InvocableMethod handler = InvocableMethod.subscriber(bean, bean.type(), method);
+        Filter filter = filter(bean, handler, annotationOf(method));
+        return EventClasses.entitiesOf(bean, filter, Stream.of(handler.payloadClass()), resources);
+    }
+
+    private static Map<String, InvocableMethod> subclasses(
+            DeclaredBean bean, InvocableMethod handler, FanoutSubscriber annotation) {
+        Map<String, InvocableMethod> byType = new TreeMap<>();
+        Type payload = handler.payloadType();
+        if (payload != null && annotation.types().length == 0) {
+            EventClasses.subclassesByType(payload, bean.factory()).forEach((type, subclass) -> {
+                if (EventRoutes.annotated(bean, FanoutSubscriber.class).stream()
+                        .noneMatch(other -> isCloser(bean, handler, other, annotation, type))) {
+                    byType.put(type, handler.decodingTo(subclass));
+                }
+            });
+        }
+        return byType;
+    }
+
     /** Returns whether another subscriber of the bean names a subclass's event type, or receives it through a closer class. */
-    private boolean isCloser(Method other, FanoutSubscriber own, String type) {
+    private static boolean isCloser(
+            DeclaredBean bean, InvocableMethod handler, Method other, FanoutSubscriber own, String type) {
         FanoutSubscriber annotation = annotationOf(other);
-        if (!bean.text("stream", annotation.stream()).equals(stream)
+        if (!bean.text("stream", annotation.stream()).equals(bean.text("stream", own.stream()))
                 || !annotation.tenant().equals(own.tenant())) {
             return false;
         }
@@ -119,12 +137,13 @@ final class SubscriberMethod implements Subscriber {
                         && EventClasses.subclassesByType(taken, bean.factory()).containsKey(type));
     }
 
-    private Filter filter(Method method, String[] types) {
-        String[] patterns =
-                Arrays.stream(types).map(type -> bean.text("types", type)).toArray(String[]::new);
+    private static Filter filter(DeclaredBean bean, InvocableMethod handler, FanoutSubscriber annotation) {
+        String[] patterns = Arrays.stream(annotation.types())
+                .map(type -> bean.text("types", type))
+                .toArray(String[]::new);
         String own = EventClasses.typeOf(handler.payloadClass());
         if (patterns.length == 0 && own != null) {
-            patterns = Stream.concat(Stream.of(own), bySubclassType.keySet().stream())
+            patterns = Stream.concat(Stream.of(own), subclasses(bean, handler, annotation).keySet().stream())
                     .map(type -> type.replace("*", "\\*"))
                     .toArray(String[]::new);
         }
@@ -133,7 +152,7 @@ final class SubscriberMethod implements Subscriber {
                     ? Filter.anyType()
                     : Filter.type(patterns[0], patterns);
         } catch (IllegalArgumentException invalid) {
-            throw bean.refused(method, invalid.getMessage() + "; correct the attribute types");
+            throw bean.refused(handler.method(), invalid.getMessage() + "; correct the attribute types");
         }
     }
 

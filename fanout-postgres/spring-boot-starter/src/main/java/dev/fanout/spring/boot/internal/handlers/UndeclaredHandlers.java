@@ -28,7 +28,11 @@ import org.springframework.core.annotation.AnnotatedElementUtils;
  */
 public final class UndeclaredHandlers implements BeanPostProcessor, ApplicationContextAware, SmartLifecycle {
 
-    private record Declared(List<DeclaredBean> children, List<DeclaredBean> handlers, List<DeclaredBean> subscribers) {}
+    private record Declared(
+            List<DeclaredBean> children,
+            List<DeclaredBean> handlers,
+            List<DeclaredBean> subscribers,
+            List<FanoutHandlerMethod> jobs) {}
 
     private final Set<DeclaredBean> created = ConcurrentHashMap.newKeySet();
     private @Nullable ConfigurableApplicationContext context;
@@ -64,9 +68,10 @@ public final class UndeclaredHandlers implements BeanPostProcessor, ApplicationC
     public void start() {
         ApplicationContext refreshed = Objects.requireNonNull(context);
         HandlerRegistry registry = refreshed.getBean(HandlerRegistry.class);
-        Declared found = new Declared(new ArrayList<>(), new ArrayList<>(), new ArrayList<>());
+        Declared found = new Declared(new ArrayList<>(), new ArrayList<>(), new ArrayList<>(), new ArrayList<>());
         registry.projections().forEach(one -> found.children().add(one.bean()));
         registry.consumers().forEach(one -> found.children().add(one.bean()));
+        registry.consumers().forEach(one -> found.jobs().addAll(one.jobs()));
         registry.handlers()
                 .forEach(one -> one.methods().forEach(method -> found.handlers().add(method.bean())));
         refreshed
@@ -93,20 +98,31 @@ public final class UndeclaredHandlers implements BeanPostProcessor, ApplicationC
     private void check(DeclaredBean bean, Declared known) {
         check(bean, FanoutProjection.class, known.children());
         check(bean, FanoutConsumer.class, known.children());
-        checkMethods(bean, FanoutProjection.class, known.children());
-        checkMethods(bean, FanoutConsumer.class, known.children());
+        checkMethods(bean, FanoutProjection.class, known);
+        checkMethods(bean, FanoutConsumer.class, known);
         check(bean, FanoutHandler.class, known.handlers());
         check(bean, FanoutSubscriber.class, known.subscribers());
     }
 
-    /** These annotations compile on any method, but apply only to one that returns a bean. */
-    private static void checkMethods(
-            DeclaredBean bean, Class<? extends Annotation> annotation, List<DeclaredBean> declared) {
+    /** These annotations compile on any method, but apply only to a job and to one that returns a bean. */
+    private void checkMethods(DeclaredBean bean, Class<? extends Annotation> annotation, Declared known) {
         EventRoutes.annotated(bean, annotation).stream()
                 .filter(method -> !AnnotatedElementUtils.hasAnnotation(method, Bean.class))
-                .filter(method -> declared.stream().noneMatch(one -> method.equals(one.factoryMethod())))
+                .filter(method -> known.children().stream().noneMatch(one -> method.equals(one.factoryMethod())))
+                .filter(method -> annotation != FanoutConsumer.class
+                        || known.jobs().stream()
+                                .noneMatch(job -> isSame(job.bean(), bean) && job.isDeclaredAs(method, bean.type())))
                 .findFirst()
                 .ifPresent(method -> {
+                    if (annotation == FanoutConsumer.class) {
+                        throw bean.refused(
+                                method,
+                                JobMethods.isJob(method)
+                                        ? "fanout would never call it, because the bean's declared type lacks it; declare "
+                                                + bean.type().getSimpleName()
+                                                + " as the return type of the @Bean method"
+                                        : "fanout would never call it, because the attribute queue applies only to a class or a @Bean method; name the queue as in @FanoutConsumer(\"exports\"), or move the annotation to the class and add @OnEvent to the method");
+                    }
                     throw bean.refused(
                             method,
                             "fanout would never call it, because @" + annotation.getSimpleName()
