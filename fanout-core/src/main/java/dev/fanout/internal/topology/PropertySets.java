@@ -63,7 +63,8 @@ public final class PropertySets {
     private static Map<String, String> read(String name, EngineConfig<?> config, Attachments store) {
         Map<String, String> sets = new HashMap<>(store.settings(name));
         for (var child : config.children()) {
-            if (sets.isEmpty() && child.name().equals(name) && child.renamedFrom() instanceof String former) {
+            String former = child.renamedFrom();
+            if (sets.isEmpty() && child.name().equals(name) && former != null) {
                 sets.putAll(store.settings(former));
             }
         }

@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.annotation.JsonAnySetter;
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
-import com.fasterxml.jackson.annotation.JsonTypeInfo.Id;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.fanout.Codec;
 import java.util.HashMap;
@@ -28,27 +27,27 @@ class SubclassPropertiesTest {
 
     public static class CashPayment extends Payment {}
 
-    @JsonTypeInfo(use = Id.NAME)
+    @JsonTypeInfo(use = JsonTypeInfo.Id.NAME)
     interface Name {}
 
-    @JsonTypeInfo(use = Id.NAME, defaultImpl = Payment.class)
+    @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, defaultImpl = Payment.class)
     interface NameOrBase {}
 
-    @JsonTypeInfo(use = Id.SIMPLE_NAME, defaultImpl = Payment.class)
+    @JsonTypeInfo(use = JsonTypeInfo.Id.SIMPLE_NAME, defaultImpl = Payment.class)
     interface SimpleNameOrBase {}
 
-    @JsonTypeInfo(use = Id.NAME)
+    @JsonTypeInfo(use = JsonTypeInfo.Id.NAME)
     @JsonSubTypes(@JsonSubTypes.Type(value = CardPayment.class, name = "card"))
     interface Listed {}
 
-    @JsonTypeInfo(use = Id.DEDUCTION)
+    @JsonTypeInfo(use = JsonTypeInfo.Id.DEDUCTION)
     @JsonSubTypes(@JsonSubTypes.Type(CardPayment.class))
     interface Deduced {}
 
-    @JsonTypeInfo(use = Id.CLASS)
+    @JsonTypeInfo(use = JsonTypeInfo.Id.CLASS)
     interface ClassName {}
 
-    @JsonTypeInfo(use = Id.MINIMAL_CLASS)
+    @JsonTypeInfo(use = JsonTypeInfo.Id.MINIMAL_CLASS)
     interface MinimalClassName {}
 
     @Test
