@@ -13,6 +13,7 @@ import dev.fanout.Rebuilds;
 import dev.fanout.StartRefusedException;
 import dev.fanout.StoreUnavailableException;
 import dev.fanout.internal.engine.Engine;
+import dev.fanout.internal.rebuild.BlockedRebuilds;
 import dev.fanout.internal.rebuild.RebuildPlanner;
 import dev.fanout.internal.retention.HistoryRules;
 import dev.fanout.internal.runtime.ArgumentChecks;
@@ -57,7 +58,11 @@ public record DefaultRebuilds<T>(Engine<T> engine, BiConsumer<T, List<Append>> a
         Storage<T> store = engine.requireOpen();
         var planner = new RebuildPlanner<>(
                 store, engine.engineConfig(), engine.services().childRegistry());
-        store.rebuilds().begin(planner.order(child, how));
+        try {
+            store.rebuilds().begin(planner.order(child, how));
+        } catch (StartRefusedException refused) {
+            throw BlockedRebuilds.explain(store, child, refused);
+        }
         planner.permitTakeover(child, how);
         planner.expectOrder(child);
         if (how.contains(Option.ACCEPT_FEWER_ROWS)) {

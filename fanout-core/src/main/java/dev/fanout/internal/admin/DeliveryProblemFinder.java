@@ -13,6 +13,8 @@ import dev.fanout.Status.State;
 import dev.fanout.internal.cluster.NodeCapabilities;
 import dev.fanout.internal.problem.ProblemKind;
 import dev.fanout.internal.ratelimit.ThrottledChildren;
+import dev.fanout.internal.rebuild.BlockedRebuilds;
+import dev.fanout.internal.store.FailureFacts;
 import dev.fanout.internal.store.FailureFacts.FailedEvent;
 import dev.fanout.internal.store.FailureFacts.Failure;
 import dev.fanout.internal.store.FailureFacts.Kind;
@@ -127,12 +129,7 @@ final class DeliveryProblemFinder {
                                 ? partition.lag().state() != State.OK
                                 : failure.event() != null && failure.event().holds())
                         .flatMap(failure -> Stream.ofNullable(failure.event()))
-                        .anyMatch(event ->
-                                store.cursors().gate(attachment, event.entity()).version() < event.version()
-                                        && store.eventRequests().requests(attachment).stream()
-                                                .noneMatch(discard -> discard.accepted()
-                                                        && discard.entity().equals(event.entity())
-                                                        && discard.version() == event.version()));
+                        .anyMatch(event -> FailureFacts.isPending(store, attachment, event));
     }
 
     private Duration age(Status.Failure failure) {
@@ -177,6 +174,12 @@ final class DeliveryProblemFinder {
         remedy += isJoin
                 ? " If the child joins nothing, declare joins(false), or joins = \"false\" in an annotation."
                 : "";
+        if (event != null
+                && kind != Kind.HANGING
+                && BlockedRebuilds.isAdvised(store, survey.layout(), child.attachment())) {
+            remedy = "Fix the cause. If the event needs the earlier events that the handler lacks, run `fanout rebuild "
+                    + child.name() + "`. If that is refused, " + BlockedRebuilds.remedy(child.name(), event) + ".";
+        }
         return (kind == Kind.HANDLER ? ProblemKind.HANDLER_FAILING : ProblemKind.STORE_DOWN)
                 .problem(
                         child.isStuck() || (event != null && event.needsOperator()),

@@ -9,6 +9,7 @@ import dev.fanout.EntityRef;
 import dev.fanout.Rate;
 import dev.fanout.RateLimits;
 import dev.fanout.Status;
+import dev.fanout.internal.problem.RemedyText;
 import dev.fanout.internal.store.FailureFacts.FailedEvent;
 import java.util.Locale;
 
@@ -30,22 +31,11 @@ final class ProblemText {
 
     /** Returns the command that gives up an event, quoted for bash or zsh. */
     static String discardCommand(String child, FailedEvent event) {
-        return discardCommand(child, event.entity(), event.version());
-    }
-
-    static String discardCommand(String child, EntityRef entity, long version) {
-        return entityCommand("fanout parked discard", child, entity, " --event-version " + version);
+        return RemedyText.discardCommand(child, event.entity(), event.version());
     }
 
     static String retryCommand(String child, FailedEvent event) {
-        return entityCommand("fanout retry", child, event.entity(), "");
-    }
-
-    private static String entityCommand(String command, String child, EntityRef entity, String otherOptions) {
-        String arguments = " " + word(child) + " " + word(entity.type()) + " " + word(entity.id());
-        String options = otherOptions + tenantOption(entity);
-        boolean likeOption = entity.type().startsWith("-") || entity.id().startsWith("-");
-        return command + (likeOption ? options + " --" + arguments : arguments + options);
+        return RemedyText.entityCommand("fanout retry", child, event.entity(), "");
     }
 
     /** Returns the command that doubles a limit. */

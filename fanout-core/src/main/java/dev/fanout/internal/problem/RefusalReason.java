@@ -13,6 +13,8 @@ public enum RefusalReason {
     SCHEMA_NOT_PREPARED,
     /** The server is a standby, or the connections are read-only. */
     READ_ONLY,
+    /** A rebuild would miss included events, because its child has not passed those from before the inclusion. */
+    AWAITS_INCLUSION,
     /** A documents definition needs other watches or id columns, and the message names the Java methods for them. */
     DOCUMENT_SETTINGS;
 

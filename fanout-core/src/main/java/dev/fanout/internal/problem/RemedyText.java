@@ -10,6 +10,10 @@ import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** Formats the values in a remedy, so that its commands and declarations work as printed. */
 public final class RemedyText {
@@ -33,6 +37,18 @@ public final class RemedyText {
         return entity.tenant().equals(EntityRef.DEFAULT_TENANT) ? "" : " --tenant=" + word(entity.tenant());
     }
 
+    /** Returns the command that gives up an event. */
+    public static String discardCommand(String child, EntityRef entity, long version) {
+        return entityCommand("fanout parked discard", child, entity, " --event-version " + version);
+    }
+
+    public static String entityCommand(String command, String child, EntityRef entity, String otherOptions) {
+        String arguments = " " + word(child) + " " + word(entity.type()) + " " + word(entity.id());
+        String options = otherOptions + tenantOption(entity);
+        boolean likeOption = entity.type().startsWith("-") || entity.id().startsWith("-");
+        return command + (likeOption ? options + " --" + arguments : arguments + options);
+    }
+
     /** Returns the key of a named entry in a properties file. Spring Boot needs brackets around a name with a dot. */
     public static String property(String prefix, String name) {
         return prefix + (name.matches("[\\w-]+") ? "." + name : "[" + name.replace(":", "\\:") + "]");
@@ -53,7 +69,13 @@ public final class RemedyText {
                 .toList();
         List<Layout.Stream> hosts =
                 all.stream().filter(one -> sources.containsKey(one.no())).toList();
+        Set<String> types = entityTypes(all.stream());
+        // Only the child that lacks the events may receive further entity types.
+        Predicate<Layout.Stream> hasOtherReaders = host -> readers(layout, host) > (host.no() == own.no() ? 1 : 0)
+                && !entityTypes(Stream.concat(Stream.of(host), layout.sources(host).stream()))
+                        .containsAll(types);
         if (hosts.size() > 1
+                || hosts.stream().anyMatch(hasOtherReaders)
                 || all.stream()
                         .anyMatch(one ->
                                 one.lane() != own.lane() || layout.feeding(one).isPresent())) {
@@ -62,6 +84,7 @@ public final class RemedyText {
         }
         // The starter names a default stream after an entity type, and may have to include it for a later handler.
         boolean mustStaySource = own.entityTypes().contains(own.name())
+                || hasOtherReaders.test(own)
                 || sources.values().stream().anyMatch(included -> included.contains(own.no()));
         if (sources.containsKey(own.no()) || (hosts.isEmpty() && !mustStaySource)) {
             return including(own.name(), others) + ". " + rebuild;
@@ -77,6 +100,16 @@ public final class RemedyText {
                         ? "declare a new stream with `including(\"" + String.join("\", \"", names) + "\")`"
                         : including(hosts.getFirst().name(), names))
                 + ", and let it read that";
+    }
+
+    private static long readers(Layout layout, Layout.Stream stream) {
+        return layout.attachments().stream()
+                .filter(child -> child.stream() == stream.no() && !child.isCopy())
+                .count();
+    }
+
+    private static Set<String> entityTypes(Stream<Layout.Stream> streams) {
+        return streams.flatMap(stream -> stream.entityTypes().stream()).collect(Collectors.toSet());
     }
 
     /** Returns a clause that tells the user to let a stream include others. */

@@ -37,7 +37,8 @@ public record RebuildRequestWorker(RebuildPlanner<?> planner) implements Worker 
                 planner.expectOrder(request.child());
             }
         } catch (StartRefusedException refused) {
-            requests.refuse(request.id(), String.valueOf(refused.getMessage()));
+            StartRefusedException explained = BlockedRebuilds.explain(planner.store(), request.child(), refused);
+            requests.refuse(request.id(), String.valueOf(explained.getMessage()));
         } catch (StoreUnavailableException down) {
             throw down; // the request stays pending, and the step is retried
         } catch (RuntimeException failure) {

@@ -48,7 +48,7 @@ public final class DeclarationChanges {
             throw new StartRefusedException("stream " + stored.name() + " is declared with entities "
                     + new TreeSet<>(declared.entityTypes()) + ", but is stored as a child of stream '"
                     + streamName(link.get().stream(), layout)
-                    + "': a stream with a parent takes no appends. Add the entity types to its root stream, or first"
+                    + "': a stream with a parent takes no appends. Declare a new stream for the entity types, or first"
                     + " call children().detach(\"" + link.get().child() + "\")");
         }
     }

@@ -62,6 +62,15 @@ public interface FailureFacts {
     /** Returns the last failures that have facts, by partition. Only the status says whether one is still current. */
     List<Failure> read(Attachment attachment);
 
+    /** Returns whether a failed event has been neither applied nor given up since. */
+    static boolean isPending(Storage<?> store, Attachment attachment, FailedEvent event) {
+        return store.cursors().gate(attachment, event.entity()).version() < event.version()
+                && store.eventRequests().requests(attachment).stream()
+                        .noneMatch(discard -> discard.accepted()
+                                && discard.entity().equals(event.entity())
+                                && discard.version() == event.version());
+    }
+
     /** Returns whether the last failure of a partition is a call of this event that did not return. */
     static boolean hung(Storage<?> store, Attachment attachment, EntityRef entity, long version) {
         return store.failureFacts().read(attachment).stream()

@@ -16,12 +16,27 @@ import java.util.TreeMap;
  */
 public record InclusionRules(Layout layout, Map<Integer, List<Integer>> sources) {
 
+    /** The most unread records that a move copies. The lane's relay waits meanwhile, and all streams are locked. */
+    public static final int MAX_UNREAD = 100_000;
+
     public InclusionRules(Layout layout) {
         this(layout, new TreeMap<>(layout.sources()));
     }
 
     /** A child, by its stored name, that leaves its {@code former} stream for the new stream {@code own}. */
-    public record Move(String child, Layout.Stream former, String own) {}
+    public record Move(String child, Layout.Stream former, String own) {
+
+        /** Refuses the move if the child has too many unread records. A store MUST call it before it takes a lock. */
+        public void checkBacklog(long unread) {
+            if (unread > MAX_UNREAD) {
+                throw new StartRefusedException(
+                        "handler or queue '" + child + "' cannot gain an entity type while it has"
+                                + " over " + MAX_UNREAD
+                                + " unread records, because copying them would stop all delivery. Nothing"
+                                + " was changed. Give the new methods a second handler name, or deploy them when it has caught up");
+            }
+        }
+    }
 
     /** Returns the moves that a declaration asks for. */
     public static List<Move> moves(Layout layout, Declaration declaration) {
@@ -129,10 +144,8 @@ public record InclusionRules(Layout layout, Map<Integer, List<Integer>> sources)
     public static StartRefusedException notYet(String child) {
         return new StartRefusedException(
                 "child '" + child + "' cannot replay the history yet: its stream includes others"
-                        + " only once its rebuilds have ended, and the child must"
-                        + " first pass the events from before that. If it is stuck on one of them, declare its"
-                        + " projection under a new child name (without renamedFrom), with fromHistory and a new, empty store."
-                        + " That child gets the whole history as replays. Then detach '" + child + "'");
+                        + " only once its rebuilds have ended, and the child must first pass the events from before that."
+                        + " Nothing was changed. Try again when it has caught up");
     }
 
     private List<String> names(List<Integer> streams) {

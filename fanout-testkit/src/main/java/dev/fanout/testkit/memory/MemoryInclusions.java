@@ -2,6 +2,7 @@
 package dev.fanout.testkit.memory;
 
 import dev.fanout.StreamSpec;
+import dev.fanout.internal.problem.RefusalReason;
 import dev.fanout.internal.store.Attachments;
 import dev.fanout.internal.store.InclusionRules;
 import dev.fanout.internal.store.Inclusions;
@@ -35,6 +36,9 @@ record MemoryInclusions(MemoryDatabase database, NodeConnection nodeConnection, 
     /** Moves a child in the caller's transaction. MUST precede {@link #include}, so that the former stream is the first source. */
     void move(InclusionRules.Move move) {
         Layout.Stream former = move.former();
+        move.checkBacklog(IntStream.range(0, former.partitions())
+                .mapToLong(partition -> unread(move.child(), new StreamPartition(former.no(), partition)))
+                .sum());
         List<Integer> included = database.inclusions.of(former.no()).included();
         List<Integer> sources = included.isEmpty() || !former.entityTypes().isEmpty() ? List.of(former.no()) : included;
         int own = database.layout.move(move.child(), former, move.own()).no();
@@ -51,6 +55,15 @@ record MemoryInclusions(MemoryDatabase database, NodeConnection nodeConnection, 
         database.log.continueSequences(former.no(), own);
         database.inclusions.put(own, new Row(sources, sources, database.entities.lastSeq()));
         fenceRelay(former.lane());
+    }
+
+    /** Counts the records that the slowest generation of a child has yet to pass. */
+    private long unread(String child, StreamPartition at) {
+        return database.layout.generations(child).stream()
+                .map(stored -> database.cursors.cursor(stored.attachment(), at.partition()))
+                .mapToLong(cursor -> database.log.from(at, cursor.position()).size())
+                .max()
+                .orElse(0);
     }
 
     private void fenceRelay(int lane) {
@@ -151,7 +164,7 @@ record MemoryInclusions(MemoryDatabase database, NodeConnection nodeConnection, 
                     || partitions(layout, child)
                             .anyMatch(at ->
                                     !before(database, child, at, row.boundary()).isEmpty())) {
-                throw InclusionRules.notYet(backfilled.declared());
+                throw RefusalReason.AWAITS_INCLUSION.mark(InclusionRules.notYet(backfilled.declared()));
             }
         }
     }

@@ -79,12 +79,11 @@ final class UnreachableHandlers {
                     .filter(origin -> !origin.entityTypes().isEmpty()
                             && !origin.entityTypes().contains(EventMapping.entityType(event)))
                     .ifPresent(origin -> LOG.warn(
-                            "{}: its @FanoutEvent has the entity '{}', but stream '{}' carries only {}. List all these entities in fanout.streams.{}.entities or wherever the stream is declared, or read a stream of that entity under a new name",
+                            "{}: its @FanoutEvent has the entity '{}', but stream '{}' carries only {}. Omit the attribute stream, or read a stream of that entity under a new name",
                             start,
                             EventMapping.entityType(event),
                             origin.name(),
-                            origin.entityTypes(),
-                            origin.name()));
+                            origin.entityTypes()));
         }
     }
 

@@ -203,6 +203,14 @@ class HandlerRemediesTest {
         }
     }
 
+    static class ReadsNoStream {
+
+        @FanoutHandler("h")
+        void on(Placed order) {
+            received.add(order.id());
+        }
+    }
+
     static class ReadsOrders {
 
         @FanoutHandler(value = "renamed", stream = "orders")
@@ -309,11 +317,10 @@ class HandlerRemediesTest {
         String carts = "fanout.streams.carts.entities=cart";
         application(ReadsCarts.class)
                 .withPropertyValues(carts)
-                .run(context -> assertThat(output.getOut())
-                        .contains("List all these entities in fanout.streams.carts.entities", "under a new name"));
+                .run(context -> assertThat(output.getOut()).contains("Omit the attribute stream", "under a new name"));
 
         application(ReadsOrders.class).withPropertyValues(carts).run(HandlerRemediesTest::assertDelivers);
-        application(ReadsCarts.class).withPropertyValues(carts + ",order").run(HandlerRemediesTest::assertDelivers);
+        application(ReadsNoStream.class).withPropertyValues(carts).run(HandlerRemediesTest::assertDelivers);
     }
 
     @Test

@@ -13,6 +13,7 @@ import dev.fanout.Status.Problem;
 import dev.fanout.spring.boot.FanoutHandler;
 import dev.fanout.spring.boot.FanoutProjection;
 import dev.fanout.spring.boot.OnReset;
+import dev.fanout.spring.boot.internal.handlers.Services.Audit;
 import dev.fanout.spring.boot.internal.handlers.Services.Confirm;
 import dev.fanout.spring.boot.internal.handlers.Services.Customer;
 import dev.fanout.spring.boot.internal.handlers.Services.Greet;
@@ -269,12 +270,18 @@ class MovedHandlerTest {
     void streams_of_different_lanes_are_refused_with_a_remedy_that_works() {
         services.stop(services.start("shop", List.of(Greet.class, OfOrders.class), "fanout.streams.order.lane=1"));
         List<Class<?>> beans = List.of(Greet.class, OfOrders.class, OfCustomers.class);
-        String remedy = "fanout.streams.order.entities=customer,order";
 
-        assertThatThrownBy(() -> services.start("shop", beans)).hasStackTraceContaining(remedy);
+        assertThatThrownBy(() -> services.start("shop", beans))
+                .hasStackTraceContaining("a new handler name")
+                .hasStackTraceContaining("fanout.streams.NAME.entities=customer,order");
 
-        publish(services.start("shop", beans, "fanout.streams.order.lane=1", remedy), new Customer("c1"));
-        assertThat(HANDLED).containsExactly("c1");
+        Service shop = services.start(
+                "shop",
+                List.of(Greet.class, OfOrders.class, Audit.class),
+                "fanout.streams.sales.entities=customer,order");
+        publish(shop, new Customer("c1"), new Order("o1"));
+        assertThat(shop.received(Audit.class)).containsOnly(new Customer("c1"), new Order("o1"));
+        assertThat(HANDLED).containsExactly("o1");
     }
 
     @Test
