@@ -84,6 +84,11 @@
       <artifactId>httpclient5</artifactId>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <groupId>org.springframework.boot</groupId>
+      <artifactId>spring-boot-http-client</artifactId>
+      <scope>test</scope>
+    </dependency>
     <!-- Verifies the webhook recipe's signatures. -->
     <dependency>
       <groupId>com.standardwebhooks</groupId>

@@ -14,10 +14,12 @@ import java.security.GeneralSecurityException;
 import java.security.KeyStore;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
 import javax.net.ssl.SSLContext;
 import org.apache.hc.client5.http.DnsResolver;
+import org.apache.hc.client5.http.ssl.DefaultClientTlsStrategy;
 import org.apache.hc.core5.ssl.SSLContexts;
+import org.springframework.boot.http.client.HttpComponentsHttpClientBuilder;
+import org.springframework.boot.http.client.InetAddressFilter;
 
 /** Keeps the sender on the loopback interface: a resolver that looks nothing up, and a certificate for one name. */
 final class Loopback {
@@ -31,11 +33,20 @@ final class Loopback {
     /** Has a self-signed certificate for {@link #HOST}, and trusts only that. */
     static final SSLContext TLS = selfSigned();
 
+    static final InetAddressFilter ALLOWED = WebhookClient.PUBLIC.or(ADDRESS.getHostAddress());
+
     private Loopback() {}
 
     /** Returns the recipe's client, with loopback allowed explicitly. */
     static WebhookClient client() {
-        return new WebhookClient(DNS, Set.of(ADDRESS), TLS);
+        return client(DNS, ALLOWED, TLS);
+    }
+
+    static WebhookClient client(DnsResolver dns, InetAddressFilter allowed, SSLContext tls) {
+        var builder = new HttpComponentsHttpClientBuilder()
+                .withDnsResolver(dns)
+                .withTlsSocketStrategyFactory(_ -> new DefaultClientTlsStrategy(tls));
+        return new WebhookClient(builder, allowed);
     }
 
     static ServerSocket listen() throws IOException {

@@ -18,6 +18,7 @@ import dev.fanout.testkit.TestDatabase;
 import java.sql.Connection;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -40,13 +41,15 @@ class PlainWebhooksRecipeTest {
                     .child("webhooks", c -> c.of("orders").queue().backOffByInstance())
                     .build();
             fanout.start();
-            var consumer = ConsumerSpec.of(new Webhooks(endpoints, client)).concurrency(16);
-            fanout.queue("webhooks").consume(consumer);
+            var sender = new Webhooks(endpoints, client);
+            ConsumerSpec.Handler handler =
+                    item -> sender.send(item, Map.of("id", item.event().entity().id()));
+            fanout.queue("webhooks").consume(ConsumerSpec.of(handler).concurrency(16));
             // end
             try (fanout) {
                 // snippet: webhook-register
                 Queue webhooks = fanout.queue("webhooks");
-                webhooks.register(InstanceSpec.of("acme", "erp").filter(Filter.type("order.*")));
+                webhooks.register(InstanceSpec.of("acme", "erp").filter(Filter.type("order.placed", "order.deleted")));
                 // end
                 List.of("healthy", "busy", "gone").forEach(tenant -> webhooks.register(InstanceSpec.of(tenant, "erp")));
                 endpoints.answer("acme", 503);
@@ -55,7 +58,7 @@ class PlainWebhooksRecipeTest {
                 webhooks.register(InstanceSpec.of("erp"));
                 for (String tenant : List.of("acme", "acme", "busy", "gone", "default", "healthy")) {
                     Append placed =
-                            Append.to(new EntityRef(tenant, "order", "1")).event("order.changed", tenant.length());
+                            Append.to(new EntityRef(tenant, "order", "1")).event("order.placed", tenant.length());
                     fanout.inTransaction(tx -> fanout.append(tx, placed));
                 }
                 await().atMost(PATIENCE)

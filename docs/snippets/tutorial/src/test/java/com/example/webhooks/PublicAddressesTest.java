@@ -2,13 +2,11 @@
 package com.example.webhooks;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.netty.util.NetUtil;
 import java.net.Inet6Address;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
-import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -76,29 +74,11 @@ class PublicAddressesTest {
                 "2a00::"
             })
     void the_neighbours_of_those_ranges_pass(String text) throws UnknownHostException {
-        assertThat(resolve(Set.of(), address(text))).containsExactly(address(text));
-    }
-
-    @Test
-    void a_host_with_both_kinds_keeps_only_its_public_addresses() throws UnknownHostException {
-        assertThat(resolve(Set.of(), address("10.0.0.1"), address("11.0.0.0"), address("::1")))
-                .containsExactly(address("11.0.0.0"));
-    }
-
-    @Test
-    void an_exemption_covers_only_its_address() throws UnknownHostException {
-        assertThat(resolve(Set.of(address("127.0.0.1")), address("127.0.0.2"), address("127.0.0.1")))
-                .containsExactly(address("127.0.0.1"));
+        assertThat(WebhookClient.PUBLIC.matches(address(text))).isTrue();
     }
 
     private static void assertRefused(InetAddress address) {
-        assertThatThrownBy(() -> resolve(Set.of(), address), "%s", address)
-                .isInstanceOf(UnknownHostException.class)
-                .hasMessage(Loopback.HOST + " has no public address");
-    }
-
-    private static InetAddress[] resolve(Set<InetAddress> exempt, InetAddress... answer) throws UnknownHostException {
-        return new PublicAddresses(Loopback.resolver(answer), exempt).resolve(Loopback.HOST);
+        assertThat(WebhookClient.PUBLIC.matches(address)).as("%s", address).isFalse();
     }
 
     /** Unlike {@code getByName}, this cannot look up a mistyped address as a name. */

@@ -9,6 +9,7 @@ import com.example.support.Applications;
 import com.standardwebhooks.Webhook;
 import com.standardwebhooks.exceptions.WebhookVerificationException;
 import dev.fanout.EntityRef;
+import dev.fanout.Event;
 import dev.fanout.Fanout;
 import dev.fanout.InstanceSpec;
 import dev.fanout.Queue;
@@ -20,7 +21,6 @@ import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.URI;
 import java.net.http.HttpHeaders;
-import java.sql.Timestamp;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneOffset;
@@ -40,7 +40,6 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.support.GenericApplicationContext;
-import org.springframework.jdbc.core.JdbcTemplate;
 import tools.jackson.databind.json.JsonMapper;
 
 /** Runs the webhook recipe in Spring Boot against loopback servers. Each test has its own tenants. */
@@ -59,14 +58,13 @@ class WebhooksRecipeTest {
     @BeforeAll
     void start(TestDatabase database) throws IOException {
         receiver = new Receiver();
-        context = Applications.of(database, Webhooks.class)
+        context = Applications.of(database, OrderWebhooks.class, Webhooks.class)
                 .initializers((GenericApplicationContext starting) -> {
                     starting.getBeanFactory().registerSingleton("endpoints", receiver);
                     starting.registerBean(WebhookClient.class, Loopback::client);
                 })
                 .run(
                         "--fanout.publish=at-commit",
-                        "--fanout.streams.orders.entities=order",
                         // Renames every stored field.
                         "--spring.jackson.property-naming-strategy=UPPER_CAMEL_CASE");
         fanout = context.getBean(Fanout.class);
@@ -88,12 +86,11 @@ class WebhooksRecipeTest {
         Receiver.Call call = awaitAccepted(tenant, 1).get(0);
         assertThat(call.headers().get("Webhook-Id")).hasSize(1);
         assertThat(call.headers().get("Content-Type")).containsExactly("application/json");
-        Map<String, Object> stored = context.getBean(JdbcTemplate.class)
-                .queryForMap(
-                        "select payload::text, occurred_at from fanout.event where id = ?::uuid",
-                        call.headers().getFirst("Webhook-Id"));
-        assertThat(stored.get("payload")).asString().contains("\"Cents\"", "\"Email\"");
-        String occurredAt = ((Timestamp) stored.get("occurred_at")).toInstant().toString();
+        Event stored =
+                fanout.history(new EntityRef(tenant, "order", id)).events().getFirst();
+        assertThat(call.headers().getFirst("Webhook-Id")).isEqualTo(stored.id().toString());
+        assertThat(stored.payload().json()).contains("\"Cents\"", "\"Email\"");
+        String occurredAt = stored.occurredAt().toString();
         assertThat(JsonMapper.shared().readValue(call.body(), Object.class))
                 .isEqualTo(Map.of(
                         "type",
