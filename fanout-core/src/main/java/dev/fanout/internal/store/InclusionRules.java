@@ -4,6 +4,7 @@ package dev.fanout.internal.store;
 import dev.fanout.DeletionRefusedException;
 import dev.fanout.StartRefusedException;
 import dev.fanout.StreamSpec;
+import dev.fanout.internal.text.JsonText;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -146,6 +147,14 @@ public record InclusionRules(Layout layout, Map<Integer, List<Integer>> sources)
                 "child '" + child + "' cannot replay the history yet: its stream includes others"
                         + " only once its rebuilds have ended, and the child must first pass the events from before that."
                         + " Nothing was changed. Try again when it has caught up");
+    }
+
+    /** Returns the refusal to move a queue one of whose instances needs records from before the cursor, which a move does not copy. */
+    public static StartRefusedException lagging(Move move, String tenant, String instance) {
+        return new StartRefusedException("queue '" + move.child() + "' cannot gain an entity type while its instance "
+                + JsonText.quoted(instance) + " of tenant " + JsonText.quoted(tenant)
+                + " lags or is blocked. Nothing was changed. Let the previous release run until that instance has caught"
+                + " up, as `fanout status` shows, or remove the instance. Then start again");
     }
 
     private List<String> names(List<Integer> streams) {

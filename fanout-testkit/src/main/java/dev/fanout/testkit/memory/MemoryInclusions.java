@@ -39,6 +39,14 @@ record MemoryInclusions(MemoryDatabase database, NodeConnection nodeConnection, 
         move.checkBacklog(IntStream.range(0, former.partitions())
                 .mapToLong(partition -> unread(move.child(), new StreamPartition(former.no(), partition)))
                 .sum());
+        database.queues
+                .instances(move.child())
+                .filter(row -> !row.removed() && isLagging(move.child(), former, row.no()))
+                .findFirst()
+                .ifPresent(row -> {
+                    throw InclusionRules.lagging(
+                            move, row.spec().tenant(), row.spec().id());
+                });
         List<Integer> included = database.inclusions.of(former.no()).included();
         List<Integer> sources = included.isEmpty() || !former.entityTypes().isEmpty() ? List.of(former.no()) : included;
         int own = database.layout.move(move.child(), former, move.own()).no();
@@ -66,6 +74,14 @@ record MemoryInclusions(MemoryDatabase database, NodeConnection nodeConnection, 
                 .orElse(0);
     }
 
+    private boolean isLagging(String queue, Layout.Stream stream, long instance) {
+        int attachment = database.layout.child(queue).orElseThrow().attachment().no();
+        return database.queues.blocks.rows(instance).findAny().isPresent()
+                || IntStream.range(0, stream.partitions())
+                        .anyMatch(partition -> database.queues.behind(attachment, partition).stream()
+                                .anyMatch(one -> one.instance() == instance));
+    }
+
     private void fenceRelay(int lane) {
         database.leases.free("lane/" + lane);
         database.wakes.changed();
@@ -84,6 +100,7 @@ record MemoryInclusions(MemoryDatabase database, NodeConnection nodeConnection, 
                 if (target < position) {
                     long unplaced = database.parked.unplace(child, partition, target, position);
                     database.cursors.rewind(new CursorTable.CursorKey(child.no(), partition), target, unplaced);
+                    database.queues.rewind(child.no(), partition, target);
                 }
             }
             return true;

@@ -201,6 +201,17 @@ final class QueueTable {
         undoLog.put(behind, new CatchUpKey(attachment, partition, entry.instance()), entry);
     }
 
+    /** Takes the lagging instances that are beyond a position back to it. */
+    void rewind(int attachment, int partition, long target) {
+        for (Behind was : behind(attachment, partition)) {
+            long position = Math.min(was.position(), target);
+            fallBehind(
+                    attachment,
+                    partition,
+                    new Behind(was.instance(), position, was.state(), was.change(), was.attempts(), was.cause()));
+        }
+    }
+
     /** Deletes the positions of all instances in a partition. */
     void rejoinAll(int attachment, int partition) {
         undoLog.removeIf(behind, key -> key.attachment() == attachment && key.partition() == partition);

@@ -2,9 +2,10 @@
 -- have gone further in the former log. The gates drop what it has applied there, and the anchor moves too, which preserves the counts.
 -- What it has parked there loses its position, as if a rebuild had parked it (park-events.sql), or the cursor would count it twice.
 -- The cursor stops at the oldest record: if the previous release has run the child since the move, retention may have passed that place.
+-- A queue's instance that has fallen behind beyond that place goes back too. queue_delivered drops what it has received.
 -- MUST precede the first delivery under the lease, and be followed by assert-lease.sql in its transaction.
--- Reads: attachment by primary key; if it has moved, cursor and log by one probe each, and its parked events
--- Writes: attachment, cursor, parked_event · Locks: those rows
+-- Reads: attachment by primary key; if it has moved, cursor and log by one probe each, its parked events and its lagging instances
+-- Writes: attachment, cursor, parked_event, queue_behind · Locks: those rows
 with moved as materialized (
     select a.no, a.stream, a.diverges_at[:partition::integer + 1] as position
       from ${schema}.attachment a
@@ -22,6 +23,10 @@ with moved as materialized (
                           where l.stream = m.stream and l.partition = c.partition and l.position >= m.position
                           order by l.position limit 1) t
      where c.position > t.position
+), lagging as (
+    update ${schema}.queue_behind b set position = c.target
+      from ahead c
+     where b.attachment = :attachment::integer and b.partition = c.partition and b.position > c.target
 ), unplaced as (
     update ${schema}.parked_event p set position = 4611686018427387904 + p.version
       from ahead c

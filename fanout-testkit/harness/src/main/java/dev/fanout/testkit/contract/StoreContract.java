@@ -366,6 +366,14 @@ public abstract class StoreContract<T> {
         }
     }
 
+    @Nested
+    class MovedQueues extends QueueMoveContract<T> {
+        @Override
+        Harness<T> newHarness() throws Exception {
+            return harness();
+        }
+    }
+
     /** Streams that include others. */
     @Nested
     class IncludingStreams extends InclusionContract<T> {

@@ -47,6 +47,11 @@ record ConsumerDefinition(
     /** The highest limit that an instance can have, so that only each replica's concurrency limits the jobs. */
     private static final int JOB_IN_FLIGHT = 10_000;
 
+    /** An item of another release's method waits for a replica of that release, for about as long as a rolling deploy takes. */
+    private static final int MAX_DEFERRALS = 100;
+
+    private static final Duration DEFERRAL = Duration.ofSeconds(3);
+
     /** The tenants that a consumer serves. */
     enum Tenants {
         /** The default tenant. The annotation names none, and the bean shares its queue or does not declare it. */
@@ -305,6 +310,11 @@ record ConsumerDefinition(
             Event event = item.event();
             erasures.check(event);
             if (instance == null && !event.erased() && !methods.handles(event.type())) {
+                if (queue.filter() != null) { // only another release can have enqueued it
+                    return item.attempt() < MAX_DEFERRALS
+                            ? Outcome.retry(DEFERRAL)
+                            : Outcome.park("no running release has a method for the type " + event.type());
+                }
                 skipped.report(event);
             }
             return handler.handle(item);
