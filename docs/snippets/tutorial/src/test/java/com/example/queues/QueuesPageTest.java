@@ -60,7 +60,7 @@ class QueuesPageTest {
     }
 
     // snippet: spring-consumer-parallel
-    @FanoutConsumer(queue = "invoices", stream = "orders", concurrency = "4", inFlight = "8")
+    @FanoutConsumer(value = "invoices", concurrency = "4", inFlight = "8")
     // end
     static class Parallel {
         private final CyclicBarrier fourJobs = new CyclicBarrier(4);
@@ -92,10 +92,9 @@ class QueuesPageTest {
         }
     }
 
-    @FanoutConsumer(queue = "invoices", stream = "orders")
     record Deferring(Renderer renderer) {
         // snippet: spring-consumer-outcome
-        @OnEvent
+        @FanoutConsumer("invoices")
         Outcome render(OrderPlaced order) {
             if (!renderer.hasTemplate()) {
                 return Outcome.retry(Duration.ofMinutes(5));
@@ -123,7 +122,7 @@ class QueuesPageTest {
     }
 
     // snippet: spring-consumer-attempts
-    @FanoutConsumer(queue = "invoices", stream = "orders", maxAttempts = "3")
+    @FanoutConsumer(value = "invoices", maxAttempts = "3")
     // end
     record Limited(Renderer renderer) {
         @OnEvent
@@ -148,7 +147,6 @@ class QueuesPageTest {
 
     private ConfigurableApplicationContext start(Class<?> consumer) {
         return Applications.of(database, consumer)
-                .properties(Applications.properties("reference/queues.md"))
                 .initializers(starting -> starting.getBeanFactory().registerSingleton("renderer", renderer))
                 .run();
     }

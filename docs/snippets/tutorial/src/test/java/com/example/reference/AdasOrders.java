@@ -5,7 +5,7 @@ import dev.fanout.spring.boot.FanoutProjection;
 import dev.fanout.spring.boot.OnEvent;
 
 // snippet: spring-filter
-@FanoutProjection(name = "adas-orders", stream = "orders", filter = """
+@FanoutProjection(name = "adas-orders", filter = """
         {"where": {"payload.customer": "ada"}}""")
 record AdasOrders(SearchIndex index) {
 

@@ -2,13 +2,13 @@
 package com.example.reference;
 
 import dev.fanout.spring.boot.FanoutConsumer;
-import dev.fanout.spring.boot.OnEvent;
+import org.springframework.stereotype.Component;
 
 // snippet: spring-consumer
-@FanoutConsumer(queue = "invoices", stream = "orders")
+@Component
 record Invoices(Renderer renderer) {
 
-    @OnEvent
+    @FanoutConsumer("invoices")
     void render(OrderPlaced order) {
         renderer.render(order.id());
     }

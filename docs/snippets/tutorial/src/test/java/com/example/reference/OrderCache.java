@@ -5,12 +5,14 @@ import dev.fanout.Event;
 import dev.fanout.spring.boot.FanoutSubscriber;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import org.springframework.boot.autoconfigure.AutoConfigurationPackage;
 
+@AutoConfigurationPackage
 class OrderCache {
     final Map<String, String> cache = new ConcurrentHashMap<>();
 
     // snippet: spring-subscriber
-    @FanoutSubscriber(stream = "orders", types = "order.*", onGap = "clear")
+    @FanoutSubscriber(types = "order.*", onGap = "clear")
     public void evict(Event event) {
         cache.remove(event.entity().id());
     }

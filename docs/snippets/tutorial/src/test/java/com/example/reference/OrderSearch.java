@@ -4,9 +4,11 @@ package com.example.reference;
 import dev.fanout.Event;
 import dev.fanout.spring.boot.FanoutProjection;
 import dev.fanout.spring.boot.OnEvent;
+import org.springframework.boot.autoconfigure.AutoConfigurationPackage;
 
+@AutoConfigurationPackage
 // snippet: spring-projection
-@FanoutProjection(name = "search", stream = "orders")
+@FanoutProjection(name = "search")
 record OrderSearch(SearchIndex index) {
 
     @OnEvent("order.*")

@@ -284,7 +284,7 @@ class HandlerExamplesTest {
     }
 
     // snippet: projections-self-gated
-    @FanoutProjection(name = "report", stream = "orders", selfGated = true)
+    @FanoutProjection(name = "report", selfGated = true)
     record OrderReport(JdbcTemplate reporting) {
 
         @OnEvent
