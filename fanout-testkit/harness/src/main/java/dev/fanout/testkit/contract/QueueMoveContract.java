@@ -14,6 +14,7 @@ import dev.fanout.internal.store.Cursors.Counts;
 import dev.fanout.internal.store.Cursors.Cursor;
 import dev.fanout.internal.store.Cursors.Parking;
 import dev.fanout.internal.store.Declaration;
+import dev.fanout.internal.store.Layout;
 import dev.fanout.internal.store.Layout.Attachment;
 import dev.fanout.internal.store.Queues.Behind;
 import dev.fanout.internal.store.Queues.Enqueued;
@@ -21,6 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** Tests the move of a queue to its own stream. */
@@ -45,7 +47,13 @@ abstract class QueueMoveContract<T> extends QueueFixture<T> {
     void an_instance_that_falls_behind_in_the_former_log_is_rewound_with_the_cursor() throws Exception {
         long instance = registerAndEnqueue(InstanceSpec.of("slow"));
         Attachment moved = move();
-        appended(AppendBuilder.to("a").event(route(assets(0))).event(route(assets(0))));
+        Layout.Stream assets = layout.stream("assets").orElseThrow();
+        String id = Stream.iterate(0, n -> n + 1)
+                .map(n -> "n" + n)
+                .filter(one -> assets.partition(AppendBuilder.asset(one), assets.currentSet()) == 0)
+                .findFirst()
+                .orElseThrow();
+        appended(AppendBuilder.to(id).event(route(assets(0))).event(route(assets(0))));
         placed(new PollBuilder(takeLane()));
         Cursor from = store.cursors().cursor(queue, 0);
         Cursor to = from.next(11, new Counts(11, 0, 0, 0, 0, 0, 0));

@@ -9,6 +9,7 @@ import dev.fanout.Fanout;
 import dev.fanout.Filter;
 import dev.fanout.InstanceSpec;
 import dev.fanout.Outcome;
+import dev.fanout.internal.consumer.DeferredItemException;
 import dev.fanout.spring.boot.FanoutConsumer;
 import dev.fanout.spring.boot.internal.handlers.InvocableMethod.Role;
 import java.sql.Connection;
@@ -312,7 +313,7 @@ record ConsumerDefinition(
             if (instance == null && !event.erased() && !methods.handles(event.type())) {
                 if (queue.filter() != null) { // only another release can have enqueued it
                     return item.attempt() < MAX_DEFERRALS
-                            ? Outcome.retry(DEFERRAL)
+                            ? Outcome.failed(new DeferredItemException(DEFERRAL))
                             : Outcome.park("no running release has a method for the type " + event.type());
                 }
                 skipped.report(event);

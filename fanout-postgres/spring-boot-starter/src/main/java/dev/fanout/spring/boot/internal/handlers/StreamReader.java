@@ -37,6 +37,10 @@ record StreamReader(
         return new TreeSet<>(entities);
     }
 
+    boolean isQueue() {
+        return child.kind() == ChildSpec.Kind.QUEUE;
+    }
+
     boolean isFromHistory() {
         return child.isFromHistory();
     }
@@ -53,6 +57,6 @@ record StreamReader(
     /** Returns the words that name it in a message. */
     @Override
     public String toString() {
-        return (child.kind() == ChildSpec.Kind.QUEUE ? "queue '" : "handler '") + name() + "'";
+        return (isQueue() ? "queue '" : "handler '") + name() + "'";
     }
 }

@@ -101,7 +101,7 @@ class InferredQueueTest {
     static class Functions implements FanoutCustomizer {
         @Override
         public void customize(FanoutBuilder<Connection> builder) {
-            builder.filter("fragile", _ -> {
+            builder.instanceFilter("fragile", _ -> _ -> {
                 if (BROKEN.get()) {
                     throw new IllegalStateException("broken");
                 }
