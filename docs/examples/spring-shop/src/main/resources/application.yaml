@@ -1,5 +1,3 @@
-fanout.streams.orders.entities: order
-
 fanout.console:
   enabled: true
   writable: true

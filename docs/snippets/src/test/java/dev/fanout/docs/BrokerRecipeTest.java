@@ -53,14 +53,14 @@ class BrokerRecipeTest {
                         .retryBackoff(Duration.ofMillis(20))
                         .retryBackoffCap(Duration.ofMillis(50))
                         .attempts(2))
-                .stream("orders", s -> s.entities("order").partitions(1));
+                .stream("order", s -> s.entities("order").partitions(1));
         // snippet: async-sink
         AsyncSink sink = AsyncSink.of(event -> {
             String group = event.entity().toString();
             String messageId = event.id().toString();
             return client.sendAsync(group, messageId, event.payload().json());
         });
-        fanout.child("orders-to-broker", c -> c.of("orders").projection(sink));
+        fanout.child("orders-to-broker", c -> c.of("order").projection(sink));
         // end
         try (Fanout<Connection> node = fanout.build()) {
             node.start();

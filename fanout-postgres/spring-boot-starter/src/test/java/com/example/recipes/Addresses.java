@@ -3,7 +3,6 @@ package com.example.recipes;
 
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
-import dev.fanout.Event;
 import dev.fanout.spring.boot.FanoutEvent;
 import dev.fanout.spring.boot.FanoutSubscriber;
 import java.time.Duration;
@@ -41,9 +40,9 @@ class Addresses {
         events.publishEvent(new Changed(orderId));
     }
 
-    @FanoutSubscriber(stream = "orders", types = "order.readdressed", onGap = "clear")
-    public void evict(Event event) {
-        cache.asMap().compute(event.entity().id(), (id, old) -> null); // waits for a running load
+    @FanoutSubscriber(onGap = "clear")
+    public void evict(Changed change) {
+        cache.asMap().compute(change.id(), (id, old) -> null); // waits for a running load
     }
 
     public void clear() {

@@ -86,7 +86,6 @@ class RecipesTest {
                 directory.resolve("application.properties"),
                 blocks(
                         "properties",
-                        "recipes/README.md",
                         "recipes/call-a-partner-api.md",
                         "recipes/from-modulith.md",
                         "guide/production.md"));
@@ -115,10 +114,10 @@ class RecipesTest {
     }
 
     @Test
-    void the_production_settings_declare_no_stream_beside_that_of_the_recipes() {
+    void the_production_settings_declare_no_stream_beside_the_default_one() {
         assertThat(fanout.inspect().topology().streams())
                 .singleElement()
-                .matches(stream -> stream.name().equals("orders"));
+                .matches(stream -> stream.name().equals("order"));
     }
 
     @Test

@@ -11,6 +11,7 @@ import dev.fanout.EntityRef;
 import dev.fanout.Event;
 import dev.fanout.Fanout;
 import dev.fanout.spring.boot.EventAppender;
+import dev.fanout.spring.boot.FanoutEvent;
 import dev.fanout.testkit.Drained;
 import dev.fanout.testkit.Events;
 import dev.fanout.testkit.FanoutTest;
@@ -21,6 +22,7 @@ import java.util.stream.Collectors;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.springframework.boot.autoconfigure.AutoConfigurationPackage;
 import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.ConfigurableApplicationContext;
@@ -41,6 +43,13 @@ abstract class BrokerRecipe {
             String headers,
             String group,
             String body) {}
+
+    /** Stands for the tutorial's application, whose event class gives the type {@code order.*} its entity type. */
+    @AutoConfigurationPackage
+    static class Tutorial {
+        @FanoutEvent(type = "order.placed", entity = "order", id = "id")
+        record Placed(String id) {}
+    }
 
     /** Adds the recipe's bean and the broker's client. */
     abstract SpringApplicationBuilder withRecipe(SpringApplicationBuilder application);
@@ -129,8 +138,6 @@ abstract class BrokerRecipe {
     }
 
     ConfigurableApplicationContext start(TestDatabase database) {
-        return withRecipe(Applications.of(database))
-                .properties(Applications.properties("recipes/README.md"))
-                .run("--fanout.retry-backoff-cap=1s");
+        return withRecipe(Applications.of(database, Tutorial.class)).run("--fanout.retry-backoff-cap=1s");
     }
 }

@@ -11,7 +11,7 @@ import org.springframework.jms.core.JmsTemplate;
 import tools.jackson.databind.json.JsonMapper;
 
 // snippet: jms-sink
-@FanoutProjection(name = "orders-to-jms", stream = "orders", concurrency = "8")
+@FanoutProjection(name = "orders-to-jms", concurrency = "8")
 class OrdersToJms {
     private final JmsTemplate jms;
 
@@ -19,7 +19,7 @@ class OrdersToJms {
         this.jms = jms;
     }
 
-    @OnEvent("*")
+    @OnEvent("order.*")
     void send(Event event) {
         jms.send("orders", session -> {
             TextMessage message = session.createTextMessage(event.payload().json());

@@ -19,7 +19,7 @@ import tools.jackson.databind.json.JsonMapper;
 @Configuration
 class OrdersToSqs {
     @Bean
-    @FanoutProjection(name = "orders-to-sqs", stream = "orders")
+    @FanoutProjection(name = "orders-to-sqs", filter = "{\"type\": \"order.*\"}")
     AsyncSink orderSink(SqsAsyncClient sqs, @Value("${orders.queue-url}") String queueUrl) {
         return AsyncSink.of(event -> sqs.sendMessage(message -> message.queueUrl(queueUrl)
                 .messageBody(event.payload().json())

@@ -3,11 +3,11 @@ package com.example.jobs;
 
 import dev.fanout.spring.boot.FanoutConsumer;
 import dev.fanout.spring.boot.FanoutEvent;
-import dev.fanout.spring.boot.OnEvent;
 import java.io.IOException;
+import org.springframework.stereotype.Component;
 
 // snippet: job-exports
-@FanoutConsumer(queue = "export-jobs", stream = "exports", concurrency = "4", inFlight = "8")
+@Component
 class Exports {
     @FanoutEvent(type = "export.requested", entity = "export", id = "id")
     record Requested(String id) {}
@@ -22,7 +22,7 @@ class Exports {
         this.exporter = exporter;
     }
 
-    @OnEvent
+    @FanoutConsumer("exports")
     void run(Requested export) throws IOException, InterruptedException {
         exporter.write(export.id());
     }

@@ -10,7 +10,6 @@ import com.example.support.Applications;
 import dev.fanout.Fanout;
 import dev.fanout.Queue;
 import dev.fanout.spring.boot.FanoutConsumer;
-import dev.fanout.spring.boot.OnEvent;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
 import java.io.IOException;
@@ -33,11 +32,10 @@ class LongJobRecipeTest {
 
     private static final Duration LEASE = Duration.ofSeconds(30);
 
-    @FanoutConsumer(queue = "limited", stream = "exports", maxAttempts = "2")
     static class WithLimit {
         final AtomicInteger failures = new AtomicInteger();
 
-        @OnEvent
+        @FanoutConsumer(value = "limited", maxAttempts = "2")
         void run(Exports.Requested export) {
             failOnBug(export, failures);
         }
@@ -85,7 +83,7 @@ class LongJobRecipeTest {
                     .until(() -> !fanout.queue("limited").allDead(10).isEmpty()
                             && Collections.frequency(started, "bug") > 2);
             assertThat(application.getBean(WithLimit.class).failures).hasValue(2);
-            assertThat(fanout.queue("export-jobs").allDead(10)).isEmpty();
+            assertThat(fanout.queue("exports").allDead(10)).isEmpty();
 
             fixed = true;
             await().atMost(PATIENCE).until(() -> finished.contains("bug"));
@@ -95,7 +93,7 @@ class LongJobRecipeTest {
     @Test
     void several_jobs_that_fail_while_none_succeeds_stay_alive() {
         try (var application = application().run("--fanout.retry-backoff=20ms", "--fanout.retry-backoff-cap=100ms")) {
-            Queue jobs = application.getBean(Fanout.class).queue("export-jobs");
+            Queue jobs = application.getBean(Fanout.class).queue("exports");
             publish(application, new Exports.Requested("bug"), new Exports.Requested("bug-2"));
 
             await().atMost(PATIENCE).until(() -> started.size() > 30);
@@ -118,7 +116,7 @@ class LongJobRecipeTest {
                 longJobMayEnd.countDown();
                 await().atMost(PATIENCE).until(() -> finished.contains("long"));
                 Fanout<?> fanout = restarted.getBean(Fanout.class);
-                assertThat(fanout.queue("export-jobs").allDead(10)).isEmpty();
+                assertThat(fanout.queue("exports").allDead(10)).isEmpty();
             }
         } finally {
             longJobMayEnd.countDown();
@@ -151,7 +149,6 @@ class LongJobRecipeTest {
     private SpringApplicationBuilder application() {
         Exports.Exporter exporter = this::export;
         return Applications.of(database, Exports.class)
-                .properties(Applications.properties("recipes/run-a-long-job.md"))
                 .initializers(starting -> starting.getBeanFactory().registerSingleton("exporter", exporter));
     }
 }

@@ -92,15 +92,14 @@ class HandlerExamplesTest {
                 create table order_report (id text primary key, cents bigint, version bigint)""");
     }
 
-    // snippet: readme-job
-    @FanoutConsumer(queue = "invoices", stream = "order")
     record Invoices(Renderer renderer) {
-        @OnEvent
+        // snippet: readme-job
+        @FanoutConsumer("invoices")
         void render(OrderPlaced order) {
             renderer.render(order.id());
         }
+        // end
     }
-    // end
 
     record Renderer(Remote remote) {
         void render(String id) {

@@ -32,8 +32,7 @@ class EndpointTableTest {
     void createTable(TestDatabase database) {
         database.execute("drop schema if exists fanout cascade; drop table if exists endpoint");
         database.execute(Applications.block("recipes/send-webhooks.md", "sql"));
-        recipe = Applications.of(database, OrderWebhooks.class, Webhooks.class, EndpointTable.class)
-                .properties(Applications.properties("recipes/README.md"));
+        recipe = Applications.of(database, OrderWebhooks.class, Webhooks.class, EndpointTable.class);
     }
 
     @Test

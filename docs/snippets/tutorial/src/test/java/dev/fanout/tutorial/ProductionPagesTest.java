@@ -11,7 +11,6 @@ import dev.fanout.postgres.PostgresStore;
 import dev.fanout.spring.boot.FanoutConsumer;
 import dev.fanout.spring.boot.FanoutEvent;
 import dev.fanout.spring.boot.FanoutHandler;
-import dev.fanout.spring.boot.OnEvent;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
 import java.io.IOException;
@@ -141,13 +140,12 @@ class ProductionPagesTest {
         }
     }
 
-    /** Has the annotation of choosing.md, on the stream that the starter declares for {@link Mails}. */
-    @FanoutConsumer(queue = "invoices", stream = "order", concurrency = "4", inFlight = "8")
+    /** Has the annotation of choosing.md. */
     static class Invoices {
 
         final List<String> issued = new CopyOnWriteArrayList<>();
 
-        @OnEvent
+        @FanoutConsumer("invoices")
         void issue(Placed order) {
             issued.add(order.id());
         }

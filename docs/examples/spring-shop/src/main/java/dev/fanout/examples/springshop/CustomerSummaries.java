@@ -12,7 +12,7 @@ import org.springframework.jdbc.core.simple.JdbcClient;
  * A read model in the same database. Its statements commit with fanout's checkpoint, so each event takes effect exactly once and
  * plain increments are safe.
  */
-@FanoutProjection(name = "customer-summaries", stream = "orders", transactional = true)
+@FanoutProjection(name = "customer-summaries", transactional = true)
 class CustomerSummaries {
 
     record Summary(String customer, int orders, BigDecimal unpaid) {}
@@ -23,7 +23,7 @@ class CustomerSummaries {
         this.jdbc = jdbc;
     }
 
-    @OnEvent("order.placed")
+    @OnEvent
     void placed(OrderPlaced order) {
         jdbc.sql("""
                 insert into customer_summary as s (customer, orders, unpaid) values (:customer, 1, :total)
@@ -32,14 +32,14 @@ class CustomerSummaries {
     }
 
     /** An order's events arrive in order, so the customer's row exists. */
-    @OnEvent("order.paid")
+    @OnEvent
     void paid(OrderPaid order) {
         jdbc.sql("update customer_summary set unpaid = unpaid - :total where customer = :customer")
                 .paramSource(order)
                 .update();
     }
 
-    @OnEvent("order.expired")
+    @OnEvent
     void expired(OrderExpired order) {
         jdbc.sql("update customer_summary set unpaid = unpaid - :total where customer = :customer")
                 .paramSource(order)

@@ -9,7 +9,7 @@ import java.util.List;
 import org.springframework.jdbc.core.simple.JdbcClient;
 
 /** Writes an invoice for each order. An order above the customer's credit limit is parked until an operator requeues it. */
-@FanoutProjection(name = "invoices", stream = "orders", transactional = true)
+@FanoutProjection(name = "invoices", transactional = true)
 class Invoices {
 
     record Invoice(long orderId, BigDecimal total) {}
@@ -22,7 +22,7 @@ class Invoices {
         this.jdbc = jdbc;
     }
 
-    @OnEvent("order.placed")
+    @OnEvent
     Outcome placed(OrderPlaced order) {
         BigDecimal limit = jdbc.sql("select amount from credit_limit where customer = ?")
                 .param(order.customer())

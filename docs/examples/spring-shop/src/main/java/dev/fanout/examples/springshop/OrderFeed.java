@@ -39,8 +39,9 @@ class OrderFeed {
     SseEmitter events(@RequestHeader(name = "Last-Event-ID", required = false) @Nullable String token)
             throws IOException {
         SseEmitter connection = new SseEmitter(CONNECTION_TIMEOUT.toMillis());
+        // The starter declares the stream "order" for the projections of orders.
         Subscription subscription =
-                fanout.subscribe("orders", Filter.type("order.*"), null, token, new Forwarder(connection));
+                fanout.subscribe("order", Filter.type("order.*"), null, token, new Forwarder(connection));
         connections.add(connection);
         connection.onTimeout(connection::complete);
         connection.onCompletion(() -> {

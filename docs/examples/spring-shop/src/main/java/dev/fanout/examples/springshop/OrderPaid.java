@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.examples.springshop;
 
+import dev.fanout.spring.boot.FanoutEvent;
 import java.math.BigDecimal;
 
-/** The payload of {@code order.paid}. */
+/** An order was paid before its deadline. */
+@FanoutEvent(type = "order.paid", entity = "order", id = "orderId")
 record OrderPaid(long orderId, String customer, BigDecimal total) {}

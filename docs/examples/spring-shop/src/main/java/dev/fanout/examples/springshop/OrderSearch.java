@@ -27,7 +27,7 @@ import org.apache.lucene.util.QueryBuilder;
 import org.springframework.beans.factory.annotation.Value;
 
 /** A Lucene index of orders. It is outside the database, so delivery is at least once and the handler is idempotent. */
-@FanoutProjection(name = "order-search", stream = "orders")
+@FanoutProjection(name = "order-search")
 class OrderSearch {
 
     record Hit(long orderId, String product) {}
@@ -40,7 +40,7 @@ class OrderSearch {
         index = new IndexWriter(FSDirectory.open(Path.of(directory)), new IndexWriterConfig());
     }
 
-    @OnEvent("order.placed")
+    @OnEvent
     void placed(OrderPlaced order) throws IOException {
         String id = Long.toString(order.orderId());
         // A redelivered event replaces its own document.

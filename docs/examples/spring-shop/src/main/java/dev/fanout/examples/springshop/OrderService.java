@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.examples.springshop;
 
-import dev.fanout.Append;
 import dev.fanout.spring.boot.EventAppender;
 import jakarta.persistence.EntityNotFoundException;
 import java.math.BigDecimal;
 import java.time.Duration;
 import java.time.Instant;
 import org.springframework.beans.factory.annotation.Value;
+import org.springframework.context.ApplicationEventPublisher;
 import org.springframework.stereotype.Service;
 import org.springframework.transaction.annotation.Transactional;
 
@@ -25,24 +25,27 @@ class OrderService {
     }
 
     private final OrderRepository orders;
+    private final ApplicationEventPublisher publisher;
     private final EventAppender events;
     private final Duration paymentPeriod;
 
     OrderService(
-            OrderRepository orders, EventAppender events, @Value("${shop.payment-period}") Duration paymentPeriod) {
+            OrderRepository orders,
+            ApplicationEventPublisher publisher,
+            EventAppender events,
+            @Value("${shop.payment-period}") Duration paymentPeriod) {
         this.paymentPeriod = paymentPeriod;
         this.orders = orders;
+        this.publisher = publisher;
         this.events = events;
     }
 
     @Transactional
     long place(String customer, String product, BigDecimal total) {
         OrderPlaced placed = orders.save(new Order(customer, product, total)).placed();
-        String id = Long.toString(placed.orderId());
-        events.append(Append.to("order", id).event("order.placed", placed));
-        Append expiry =
-                Append.to("order", id).event("order.expired", new OrderExpired(placed.orderId(), customer, total));
-        events.schedule("expire/" + id, Instant.now().plus(paymentPeriod), expiry);
+        publisher.publishEvent(placed);
+        OrderExpired expiry = new OrderExpired(placed.orderId(), customer, total);
+        events.schedule("expire/" + placed.orderId(), Instant.now().plus(paymentPeriod), expiry);
         return placed.orderId();
     }
 
@@ -55,8 +58,7 @@ class OrderService {
             if (!events.cancel("expire/" + id)) {
                 throw new OrderExpiredException(id);
             }
-            OrderPaid paid = order.pay();
-            events.append(Append.to("order", Long.toString(id)).event("order.paid", paid));
+            publisher.publishEvent(order.pay());
         }
     }
 }

@@ -7,7 +7,7 @@ import java.util.List;
 import org.springframework.jdbc.core.simple.JdbcClient;
 
 /** Records a reminder for each order that is still unpaid after a delay. The delay survives restarts and needs no scheduler. */
-@FanoutProjection(name = "payment-reminders", stream = "orders", transactional = true, delay = "${shop.reminder-delay}")
+@FanoutProjection(name = "payment-reminders", transactional = true, delay = "${shop.reminder-delay}")
 class PaymentReminders {
 
     record Reminder(long orderId, String customer) {}
@@ -20,7 +20,7 @@ class PaymentReminders {
         this.jdbc = jdbc;
     }
 
-    @OnEvent("order.placed")
+    @OnEvent
     void remindIfUnpaid(OrderPlaced placed) {
         // The payload is as old as the delay, so read the order's current state.
         if (!orders.findById(placed.orderId()).orElseThrow().isPaid()) {

@@ -4,7 +4,7 @@ package dev.fanout.examples.springshop;
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.SpringBootApplication;
 
-/** The shop. {@code application.yaml} declares its stream and enables the console. */
+/** The shop. {@code application.yaml} enables the console. */
 @SpringBootApplication
 public class ShopApplication {
 
