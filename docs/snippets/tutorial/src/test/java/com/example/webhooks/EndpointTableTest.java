@@ -67,7 +67,9 @@ class EndpointTableTest {
             Applications.publish(application, placed("3"));
             Drained.await(fanout, PATIENCE);
 
-            assertThat(receiver.accepted("new")).hasSize(4);
+            // A drained queue has stored the item, which its consumer may not have sent yet.
+            await().atMost(PATIENCE)
+                    .untilAsserted(() -> assertThat(receiver.accepted("new")).hasSize(4));
             assertThat(receiver.calls("old")).hasSize(1);
             assertThat(webhooks.status("acme", "old")).isEmpty();
             assertThat(webhooks.allDead(10)).isEmpty();
