@@ -4,6 +4,7 @@ package dev.fanout.internal.admin;
 import dev.fanout.Status;
 import dev.fanout.Status.Lag;
 import dev.fanout.Status.State;
+import dev.fanout.internal.bridge.Schedules;
 import dev.fanout.internal.engine.Engine;
 import dev.fanout.internal.lag.HandlerOutageStatusStore;
 import dev.fanout.internal.lag.LagMonitor;
@@ -94,7 +95,7 @@ final class StatusObserver {
     /** Marks lanes without a relay and children without a node as stuck, without the monitor's wait for a restart. */
     private static Status markUnowned(Status status, Reading reading) {
         Set<String> unowned = reading.hosts().stream()
-                .filter(hosts -> hosts.nodes() == 0)
+                .filter(hosts -> hosts.nodes() == 0 && !hosts.child().equals(Schedules.QUEUE))
                 .map(Hosts::child)
                 .collect(Collectors.toSet());
         return new Status(

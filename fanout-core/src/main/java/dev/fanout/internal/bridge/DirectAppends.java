@@ -7,6 +7,7 @@ import dev.fanout.EntityRef;
 import dev.fanout.Settings;
 import dev.fanout.Work;
 import dev.fanout.internal.store.Appends;
+import java.time.Instant;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
@@ -75,6 +76,9 @@ public interface DirectAppends<T> {
      * @param streams the names of the streams that it goes to
      */
     record Prepared(Appends.EntityAppend append, long bytes, Set<String> streams) {}
+
+    /** Schedules an append for the stored streams of its entity type, which this process need not declare. */
+    void scheduleUndeclared(T tx, String key, Instant dueAt, Append append);
 
     /**
      * Recovers an emptied schema at once, instead of at the node's next survey.

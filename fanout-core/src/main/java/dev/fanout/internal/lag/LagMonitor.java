@@ -8,6 +8,7 @@ import dev.fanout.Status;
 import dev.fanout.Status.Lag;
 import dev.fanout.Status.State;
 import dev.fanout.StoreUnavailableException;
+import dev.fanout.internal.bridge.Schedules;
 import dev.fanout.internal.cluster.Resource;
 import dev.fanout.internal.problem.ProblemKind;
 import dev.fanout.internal.ratelimit.ThrottledChildren;
@@ -304,6 +305,10 @@ public final class LagMonitor implements Worker {
     private Status.Child classify(
             Place place, UpstreamBacklogCalculator pipeline, Set<String> stuck, ThrottledChildren throttled, long now) {
         Lag lag = lag(place, pipeline, throttled, now);
+        State state = stuck.contains(place.child()) ? State.STUCK : lag.state();
+        if (state == State.STUCK && place.child().equals(Schedules.QUEUE) && !known.test(place)) {
+            state = State.BURST; // the run that waits after the last schedule was removed is only a warning
+        }
         Counts counts = place.cursor().counts();
         return new Status.Child(
                 place.child(),
@@ -318,7 +323,7 @@ public final class LagMonitor implements Worker {
                 counts.discarded(),
                 counts.lost(),
                 place.needsRebuild(),
-                stuck.contains(place.child()) ? new Lag(lag.events(), lag.age(), State.STUCK) : lag,
+                new Lag(lag.events(), lag.age(), state),
                 place.apply(),
                 place.failure(),
                 place.drill());

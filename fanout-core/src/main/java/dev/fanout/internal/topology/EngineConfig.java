@@ -16,6 +16,7 @@ import dev.fanout.StreamSpec;
 import dev.fanout.internal.append.FanoutInterceptorChain;
 import dev.fanout.internal.bridge.HandlerDeclarations;
 import dev.fanout.internal.bridge.PeriodicWork;
+import dev.fanout.internal.bridge.Schedules;
 import dev.fanout.internal.bridge.WaitHook;
 import dev.fanout.internal.log.MemoryBudget;
 import dev.fanout.internal.runtime.WarningThrottle;
@@ -87,9 +88,9 @@ public record EngineConfig<T>(
                 .reduce(settings.handlerTimeout(), BinaryOperator.maxBy(Duration::compareTo));
     }
 
-    /** Returns the context for the calls of a child, or null if it has none. */
+    /** Returns the context for the calls of a child, or null if it has none. A schedule belongs to no tenant. */
     public @Nullable DeliveryContext deliveryContext(String child) {
-        return deliveryContext != null && deliveryContext.appliesTo(child) ? deliveryContext : null;
+        return deliveryContext != null && !child.equals(Schedules.QUEUE) && deliveryContext.appliesTo(child) ? deliveryContext : null;
     }
 
     /**

@@ -35,6 +35,7 @@ import picocli.CommandLine.Option;
             HistoryPolicyCommand.class,
             TimersCommand.class,
             CancelTimerCommand.class,
+            RunScheduleCommand.class,
             FindCommand.class,
             EraseCommand.class,
             RestoredCommand.class,

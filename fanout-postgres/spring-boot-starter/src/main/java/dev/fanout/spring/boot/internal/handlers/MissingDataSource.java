@@ -6,6 +6,7 @@ import dev.fanout.StartRefusedException;
 import dev.fanout.spring.boot.FanoutConsumer;
 import dev.fanout.spring.boot.FanoutHandler;
 import dev.fanout.spring.boot.FanoutProjection;
+import dev.fanout.spring.boot.FanoutScheduled;
 import dev.fanout.spring.boot.FanoutSubscriber;
 import java.util.List;
 import org.springframework.beans.factory.BeanFactoryUtils;
@@ -64,6 +65,7 @@ public final class MissingDataSource implements SmartInitializingSingleton {
                 || bean.annotation(FanoutConsumer.class) != null
                 || EventRoutes.annotated(bean, FanoutConsumer.class).stream().anyMatch(JobMethods::isJob)
                 || !EventRoutes.annotated(bean, FanoutHandler.class).isEmpty()
+                || !EventRoutes.annotated(bean, FanoutScheduled.class).isEmpty()
                 || !EventRoutes.annotated(bean, FanoutSubscriber.class).isEmpty();
     }
 }

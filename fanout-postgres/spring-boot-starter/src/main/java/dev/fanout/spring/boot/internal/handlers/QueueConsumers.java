@@ -39,11 +39,13 @@ public final class QueueConsumers implements SmartInitializingSingleton, SmartLi
 
     private final List<ProjectionDefinition> projections;
     private final List<HandlerDefinition> handlers;
+    private final List<ScheduleDefinition> schedules;
+    private final List<ScheduleRunner<?>> runners = new ArrayList<>();
     private final IgnoredTenants ignoredTenants;
     private final HandlerShutdown shutdown;
     private final List<Subscription> subscriptions = new ArrayList<>();
     private final List<Consumer> consumers = new ArrayList<>();
-    /** Starts its thread only if a registration has to be retried. */
+    /** Starts its thread only for a schedule, or if a registration has to be retried. */
     private final ScheduledExecutorService retries;
 
     private volatile boolean running;
@@ -65,6 +67,7 @@ public final class QueueConsumers implements SmartInitializingSingleton, SmartLi
         this.remote = properties.appendOnly() ? registry.consumers() : List.of();
         this.projections = properties.appendOnly() ? List.of() : registry.projections();
         this.handlers = properties.appendOnly() ? List.of() : registry.handlers();
+        this.schedules = properties.appendOnly() ? List.of() : registry.schedules();
         this.ignoredTenants = registry.ignoredTenants();
         this.shutdown = shutdown;
         this.retries = Executors.newSingleThreadScheduledExecutor(FanoutThread.factory("fanout-instance-registration"));
@@ -81,6 +84,7 @@ public final class QueueConsumers implements SmartInitializingSingleton, SmartLi
             erasures.add(reporter);
             subscriptions.add(new Subscription(definition, definition.consumer(fanout, reporter)));
         }
+        schedules.forEach(schedule -> runners.add(new ScheduleRunner<>(fanout, schedule)));
         BeanErasures.start(fanout, erasures);
         ignoredTenants.reportTo(fanout);
         remote.forEach(this::widen);
@@ -200,6 +204,7 @@ public final class QueueConsumers implements SmartInitializingSingleton, SmartLi
         }
         try {
             subscriptions.forEach(subscription -> consumers.add(consume(subscription)));
+            runners.forEach(runner -> consumers.add(runner.start(retries)));
         } catch (RuntimeException failure) {
             stop();
             shutdown.awaitCalls();
@@ -218,6 +223,7 @@ public final class QueueConsumers implements SmartInitializingSingleton, SmartLi
 
     @Override
     public synchronized void stop() {
+        runners.forEach(ScheduleRunner::stop);
         for (Consumer consumer : consumers) {
             consumer.stop(Duration.ZERO);
             shutdown.awaitLater(consumer::stop);

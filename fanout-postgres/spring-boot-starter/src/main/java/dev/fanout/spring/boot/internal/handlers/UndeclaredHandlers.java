@@ -5,6 +5,7 @@ import dev.fanout.StartRefusedException;
 import dev.fanout.spring.boot.FanoutConsumer;
 import dev.fanout.spring.boot.FanoutHandler;
 import dev.fanout.spring.boot.FanoutProjection;
+import dev.fanout.spring.boot.FanoutScheduled;
 import dev.fanout.spring.boot.FanoutSubscriber;
 import java.lang.annotation.Annotation;
 import java.util.ArrayList;
@@ -77,6 +78,7 @@ public final class UndeclaredHandlers implements BeanPostProcessor, ApplicationC
         refreshed
                 .getBeanProvider(SubscriberBeans.class)
                 .ifUnique(one -> found.subscribers().addAll(one.beans()));
+        registry.schedules().forEach(one -> found.handlers().add(one.bean()));
         declared = found;
         created.forEach(bean -> check(bean, found));
     }
@@ -102,6 +104,7 @@ public final class UndeclaredHandlers implements BeanPostProcessor, ApplicationC
         checkMethods(bean, FanoutConsumer.class, known);
         check(bean, FanoutHandler.class, known.handlers());
         check(bean, FanoutSubscriber.class, known.subscribers());
+        check(bean, FanoutScheduled.class, known.handlers());
     }
 
     /** These annotations compile on any method, but apply only to a job and to one that returns a bean. */

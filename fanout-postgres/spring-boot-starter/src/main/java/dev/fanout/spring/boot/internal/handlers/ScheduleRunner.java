@@ -1,0 +1,191 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.fanout.spring.boot.internal.handlers;
+
+import static dev.fanout.EntityRef.DEFAULT_TENANT;
+
+import dev.fanout.ClosedException;
+import dev.fanout.Consumer;
+import dev.fanout.ConsumerSpec;
+import dev.fanout.Entity;
+import dev.fanout.EntityRef;
+import dev.fanout.Event;
+import dev.fanout.Fanout;
+import dev.fanout.Filter;
+import dev.fanout.InstanceSpec;
+import dev.fanout.Outcome;
+import dev.fanout.Queue;
+import dev.fanout.StoreUnavailableException;
+import dev.fanout.internal.bridge.EngineAccess;
+import dev.fanout.internal.bridge.Schedules;
+import dev.fanout.internal.problem.ProblemKind;
+import dev.fanout.internal.runtime.SanitizingLogger;
+import dev.fanout.internal.store.StoredCauses;
+import dev.fanout.internal.store.Timers;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.Future;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs one schedule. A timer appends an event for each due time, and the consumer sets the next timer before it calls the method.
+ * The due time is the event's idempotency key, so a timer that two replicas set gives one run. It is also part of the timer's key:
+ * otherwise a slow replica could replace the next timer with one that has already fired, which would end the schedule.
+ */
+final class ScheduleRunner<T> {
+
+    private static final SanitizingLogger LOG = SanitizingLogger.of(ScheduleRunner.class);
+
+    private final Fanout<T> fanout;
+    private final ScheduleDefinition schedule;
+    private final String name;
+    private final EntityRef entity;
+    private final Object target;
+    private final InvocableMethod method;
+    private volatile @Nullable Future<?> checks;
+    private boolean starting;
+
+    ScheduleRunner(Fanout<T> fanout, ScheduleDefinition schedule) {
+        this.fanout = fanout;
+        this.schedule = schedule;
+        this.name = schedule.name();
+        this.entity = EntityRef.of(Schedules.ENTITY, name);
+        this.target = schedule.bean().instance();
+        this.method = schedule.method().invocableOn(schedule.bean(), target);
+    }
+
+    /** Sets the timer before it returns, unless the database is unavailable. */
+    synchronized Consumer start(ScheduledExecutorService executor) {
+        starting = true;
+        checks = executor.scheduleWithFixedDelay(this::check, 5, 5, TimeUnit.SECONDS);
+        check();
+        return fanout.queue(Schedules.QUEUE)
+                .consume(ConsumerSpec.of(this::run).instance(name).lease(schedule.lease()));
+    }
+
+    void stop() {
+        Optional.ofNullable(checks).ifPresent(task -> task.cancel(false));
+    }
+
+    /**
+     * Registers the instance and applies the expression after a start. Later calls replace a missing timer, which an old replica
+     * with {@code -} may have cancelled. A waiting run sets the next timer itself, so that runs do not pile up.
+     */
+    private synchronized void check() {
+        try {
+            Queue queue = fanout.queue(Schedules.QUEUE);
+            if (starting) {
+                Filter runs = Filter.type(Schedules.DUE, Schedules.REQUESTED);
+                queue.declare(
+                        InstanceSpec.of(name).filter(runs.where("payload.name").equalTo(name)));
+            }
+            if (timers().isEmpty() ? isOn() && isIdle(queue) : starting) {
+                setTimer();
+            }
+            starting = false;
+        } catch (StoreUnavailableException | ClosedException unavailable) {
+            LOG.debug("schedule={} cannot set its timer now", name);
+        } catch (Exception failure) {
+            LOG.warn("schedule={} could not set its timer, and tries again", name, failure);
+        }
+    }
+
+    private boolean isOn() {
+        return schedule.times().cron() != null;
+    }
+
+    private boolean isIdle(Queue queue) {
+        return EngineAccess.of(queue).depth(DEFAULT_TENANT, name).stream().allMatch(depth -> depth.items() == 0);
+    }
+
+    private Outcome run(Queue.Item item) throws Exception {
+        Event event = item.event();
+        if (event.erased() || stored().map(Entity::version).orElse(0L) > event.version()) {
+            return Outcome.skip("a later run replaces it");
+        }
+        setTimer();
+        if (!isOn() && event.type().equals(Schedules.DUE)) {
+            return Outcome.skip("the schedule is switched off");
+        }
+        if (item.attempt() > 5 && hasLostLease()) { // the queue's retry schedule would let it kill processes without end
+            return Outcome.park("the run keeps losing its process");
+        }
+        try {
+            method.run(target, Schedules.dueAt(event));
+            return Outcome.applied();
+        } catch (Exception failure) {
+            if (checks != null && !checks.isCancelled()) { // a shutdown's interrupt is no failure
+                report(failure);
+            }
+            throw failure;
+        }
+    }
+
+    private boolean hasLostLease() {
+        Optional<String> cause = fanout.queue(Schedules.QUEUE).status(name).map(Queue.InstanceStatus::lastFailure);
+        return cause.orElse("").startsWith(StoredCauses.LEASE_EXPIRED);
+    }
+
+    /** The queue reports only an item that has failed for 30 seconds, and the next run may replace it sooner. */
+    private void report(Exception failure) {
+        try {
+            fanout.report(
+                    ProblemKind.QUEUE_ITEMS_STALLED.problem(
+                            Schedules.QUEUE + "/" + name,
+                            "schedule " + name + " has failed within the last minute",
+                            Fanout.describeFailure(failure).lines().findFirst().orElse(""),
+                            "Fix the cause; the run is retried until the next one is due."),
+                    Duration.ofMinutes(1));
+        } catch (RuntimeException unreported) {
+            failure.addSuppressed(unreported);
+        }
+    }
+
+    private void setTimer() throws Exception {
+        // Read before the time, or a timer that is set in between would seem to come from another expression.
+        List<Timers.Waiting> timers = timers();
+        Instant now = fanout.inspect().databaseTime().orElseThrow();
+        if (timers.stream().anyMatch(timer -> !timer.dueAt().isAfter(now))) {
+            return; // cancelling an overdue timer would lose its run
+        }
+        Optional<Entity> stored = stored();
+        // A test's advanceTime fires timers early. The next run then needs a new due time, but waits as if none had fired.
+        long recent = Math.max(0, stored.map(Entity::version).orElse(0L) - 10);
+        Instant reached = fanout.history(entity, recent, 10).events().stream()
+                .filter(event -> event.occurredAt().isBefore(Schedules.dueAt(event)))
+                .map(Schedules::dueAt)
+                .filter(now::isBefore)
+                .max(Comparator.naturalOrder())
+                .orElse(now);
+        Optional<Instant> next = schedule.times().next(reached);
+        String key = Schedules.ENTITY + "/" + name + "/" + next.orElse(now);
+        fanout.inTransaction(tx -> {
+            if (stored.filter(Entity::deleted).isPresent()) { // the timers of an erased entity never fire
+                fanout.append(tx, Schedules.event(name, Schedules.ENTITY + ".recreated", now));
+            }
+            for (Timers.Waiting timer : timers) {
+                if (!timer.key().equals(key)) {
+                    fanout.cancel(tx, DEFAULT_TENANT, timer.key());
+                }
+            }
+            if (next.isPresent() && timers.stream().map(Timers.Waiting::key).noneMatch(key::equals)) {
+                Instant at = schedule.times().next(now).orElseThrow();
+                fanout.schedule(tx, key, at, Schedules.event(name, Schedules.DUE, next.get()).key(key));
+            }
+            return true;
+        });
+    }
+
+    private Optional<Entity> stored() throws Exception {
+        return fanout.inTransaction(tx -> fanout.find(tx, entity));
+    }
+
+    private List<Timers.Waiting> timers() {
+        var own = new Timers.Selection(Timers.Selection.Scope.ENTITY, DEFAULT_TENANT, Schedules.ENTITY, name);
+        return EngineAccess.of(fanout.inspect()).timers(own, 100);
+    }
+}
