@@ -90,7 +90,9 @@ public record EngineConfig<T>(
 
     /** Returns the context for the calls of a child, or null if it has none. A schedule belongs to no tenant. */
     public @Nullable DeliveryContext deliveryContext(String child) {
-        return deliveryContext != null && !child.equals(Schedules.QUEUE) && deliveryContext.appliesTo(child) ? deliveryContext : null;
+        return deliveryContext != null && !child.equals(Schedules.QUEUE) && deliveryContext.appliesTo(child)
+                ? deliveryContext
+                : null;
     }
 
     /**

@@ -30,7 +30,8 @@ final class RunScheduleCommand implements Action {
         try {
             fanout.inTransaction(tx -> {
                 String key = Schedules.ENTITY + "/" + name + "/now";
-                EngineAccess.of(fanout).scheduleUndeclared(tx, key, now, Schedules.event(name, Schedules.REQUESTED, now));
+                EngineAccess.of(fanout)
+                        .scheduleUndeclared(tx, key, now, Schedules.event(name, Schedules.REQUESTED, now));
                 return true;
             });
         } catch (RuntimeException failure) {

@@ -121,8 +121,9 @@ class SchedulesTest {
     void rolling_restarts_of_two_replicas_neither_lose_nor_repeat_a_run() {
         start(OFTEN);
         start(OFTEN);
-        long first = database.number("select min(extract(epoch from due))::bigint from (select due_at from fanout.timers"
-                + " union all select (headers ->> 'due-at')::timestamptz from fanout.event) t (due)");
+        long first =
+                database.number("select min(extract(epoch from due))::bigint from (select due_at from fanout.timers"
+                        + " union all select (headers ->> 'due-at')::timestamptz from fanout.event) t (due)");
         for (int restart = 0; restart < 3; restart++) {
             replicas.remove().close();
             start(OFTEN);
@@ -304,7 +305,9 @@ class SchedulesTest {
 
         await().atMost(PATIENCE).until(() -> database.number("select count(*) from fanout.log") == 1);
         database.execute("update fanout.log set committed_at = committed_at - interval '1 hour'");
-        await().during(Duration.ofSeconds(20)).atMost(PATIENCE).until(() -> fanout.status().isHealthy());
+        await().during(Duration.ofSeconds(20))
+                .atMost(PATIENCE)
+                .until(() -> fanout.status().isHealthy());
         await().atMost(PATIENCE)
                 .untilAsserted(() -> assertThat(fanout.inspect().problems(fanout.status()))
                         .filteredOn(problem -> problem.subject().equals(Schedules.QUEUE))
@@ -320,7 +323,9 @@ class SchedulesTest {
                 .containsExactlyInAnyOrder("order", Schedules.QUEUE);
         createTablesAgain();
         assertThat(streams(run(
-                        List.of(Report.class, Publisher.class), EVERY_SECOND, "--fanout.streams.all.entities=customer")))
+                        List.of(Report.class, Publisher.class),
+                        EVERY_SECOND,
+                        "--fanout.streams.all.entities=customer")))
                 .containsExactlyInAnyOrder("all", Schedules.QUEUE);
     }
 

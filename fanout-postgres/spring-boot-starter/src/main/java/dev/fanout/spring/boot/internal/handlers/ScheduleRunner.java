@@ -111,7 +111,8 @@ final class ScheduleRunner<T> {
         if (!isOn() && event.type().equals(Schedules.DUE)) {
             return Outcome.skip("the schedule is switched off");
         }
-        if (item.attempt() > 5 && hasLostLease()) { // the queue's retry schedule would let it kill processes without end
+        if (item.attempt() > 5
+                && hasLostLease()) { // the queue's retry schedule would let it kill processes without end
             return Outcome.park("the run keeps losing its process");
         }
         try {
@@ -153,7 +154,8 @@ final class ScheduleRunner<T> {
             return; // cancelling an overdue timer would lose its run
         }
         Optional<Entity> stored = stored();
-        // A test's advanceTime fires timers early. The next run then needs a new due time, but waits as if none had fired.
+        // A test's advanceTime fires timers early. The next run then needs a new due time, but waits as if none had
+        // fired.
         long recent = Math.max(0, stored.map(Entity::version).orElse(0L) - 10);
         Instant reached = fanout.history(entity, recent, 10).events().stream()
                 .filter(event -> event.occurredAt().isBefore(Schedules.dueAt(event)))
@@ -174,7 +176,11 @@ final class ScheduleRunner<T> {
             }
             if (next.isPresent() && timers.stream().map(Timers.Waiting::key).noneMatch(key::equals)) {
                 Instant at = schedule.times().next(now).orElseThrow();
-                fanout.schedule(tx, key, at, Schedules.event(name, Schedules.DUE, next.get()).key(key));
+                fanout.schedule(
+                        tx,
+                        key,
+                        at,
+                        Schedules.event(name, Schedules.DUE, next.get()).key(key));
             }
             return true;
         });
