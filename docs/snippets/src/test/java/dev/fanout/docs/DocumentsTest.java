@@ -22,10 +22,6 @@ class DocumentsTest {
     private static final List<String> TOPIC_FOLDERS = List.of("guide", "recipes", "reference");
     private static final Pattern LIST_OF_EXCEPTIONS = Pattern.compile("(limits|rare-cases)(-.*)?");
 
-    /** Remove a page from this list when it loses that section, and add none. */
-    private static final List<String> PAGES_WITH_A_LIST_OF_EXCEPTIONS =
-            List.of("run-every-night.md");
-
     @Test
     void every_link_leads_to_a_file_and_a_heading_that_are_there() throws IOException {
         List<Path> documents = new ArrayList<>(SnippetsTest.documents());
@@ -69,7 +65,7 @@ class DocumentsTest {
                 found.add(page.getFileName().toString());
             }
         }
-        assertThat(found).containsExactlyInAnyOrderElementsOf(PAGES_WITH_A_LIST_OF_EXCEPTIONS);
+        assertThat(found).isEmpty();
     }
 
     /** As they are named in links. */

@@ -23,7 +23,6 @@ import dev.fanout.internal.store.StoredCauses;
 import dev.fanout.internal.store.Timers;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Future;
@@ -80,8 +79,8 @@ final class ScheduleRunner<T> {
             Queue queue = fanout.queue(Schedules.QUEUE);
             if (starting) {
                 Filter runs = Filter.type(Schedules.DUE, Schedules.REQUESTED);
-                queue.declare(
-                        InstanceSpec.of(name).filter(runs.where("payload.name").equalTo(name)));
+                Filter own = runs.where("payload.name").equalTo(name);
+                queue.declare(InstanceSpec.of(name).filter(own));
             }
             if (timers().isEmpty() ? isOn() && isIdle(queue) : starting) {
                 setTimer();
@@ -111,8 +110,9 @@ final class ScheduleRunner<T> {
         if (!isOn() && event.type().equals(Schedules.DUE)) {
             return Outcome.skip("the schedule is switched off");
         }
-        if (item.attempt() > 5
-                && hasLostLease()) { // the queue's retry schedule would let it kill processes without end
+        // The queue's retry schedule would let a run kill processes without end.
+        Optional<String> cause = fanout.queue(Schedules.QUEUE).status(name).map(Queue.InstanceStatus::lastFailure);
+        if (item.attempt() > 5 && cause.orElse("").startsWith(StoredCauses.LEASE_EXPIRED)) {
             return Outcome.park("the run keeps losing its process");
         }
         try {
@@ -124,11 +124,6 @@ final class ScheduleRunner<T> {
             }
             throw failure;
         }
-    }
-
-    private boolean hasLostLease() {
-        Optional<String> cause = fanout.queue(Schedules.QUEUE).status(name).map(Queue.InstanceStatus::lastFailure);
-        return cause.orElse("").startsWith(StoredCauses.LEASE_EXPIRED);
     }
 
     /** The queue reports only an item that has failed for 30 seconds, and the next run may replace it sooner. */
@@ -154,15 +149,12 @@ final class ScheduleRunner<T> {
             return; // cancelling an overdue timer would lose its run
         }
         Optional<Entity> stored = stored();
-        // A test's advanceTime fires timers early. The next run then needs a new due time, but waits as if none had
-        // fired.
+        // A test's advanceTime fires timers early. The next run needs a new due time, but waits as if none had fired.
         long recent = Math.max(0, stored.map(Entity::version).orElse(0L) - 10);
         Instant reached = fanout.history(entity, recent, 10).events().stream()
                 .filter(event -> event.occurredAt().isBefore(Schedules.dueAt(event)))
                 .map(Schedules::dueAt)
-                .filter(now::isBefore)
-                .max(Comparator.naturalOrder())
-                .orElse(now);
+                .reduce(now, (one, other) -> one.isAfter(other) ? one : other);
         Optional<Instant> next = schedule.times().next(reached);
         String key = Schedules.ENTITY + "/" + name + "/" + next.orElse(now);
         fanout.inTransaction(tx -> {
@@ -175,12 +167,8 @@ final class ScheduleRunner<T> {
                 }
             }
             if (next.isPresent() && timers.stream().map(Timers.Waiting::key).noneMatch(key::equals)) {
-                Instant at = schedule.times().next(now).orElseThrow();
-                fanout.schedule(
-                        tx,
-                        key,
-                        at,
-                        Schedules.event(name, Schedules.DUE, next.get()).key(key));
+                var run = Schedules.event(name, Schedules.DUE, next.get());
+                fanout.schedule(tx, key, schedule.times().next(now).orElseThrow(), run.key(key));
             }
             return true;
         });
