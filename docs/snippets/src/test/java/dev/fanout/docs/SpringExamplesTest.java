@@ -30,9 +30,6 @@ class SpringExamplesTest {
     private static final Pattern USES_TABLE =
             Pattern.compile("(?i)\\b(into\\s+fanout\\.|(from|join|update|table|truncate)\\s+fanout\\.\\w++(?!\\())");
 
-    /** This recipe reads a table of fanout. Add no page. */
-    private static final Set<String> UNCONVERTED = Set.of("run-every-night.md");
-
     @Test
     void only_a_lane_and_the_moves_from_debezium_and_modulith_declare_a_stream() throws IOException {
         assertThat(List.of(
@@ -82,7 +79,7 @@ class SpringExamplesTest {
                     Stream<String> code = name.endsWith(".md")
                             ? CODE_BLOCK.matcher(text).results().map(MatchResult::group)
                             : Stream.of(text);
-                    if (!UNCONVERTED.contains(name) && code.anyMatch(pattern.asPredicate())) {
+                    if (code.anyMatch(pattern.asPredicate())) {
                         found.add(name);
                     }
                 }
