@@ -7,7 +7,7 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import org.springframework.boot.autoconfigure.AutoConfigurationPackage;
 
-@AutoConfigurationPackage
+@AutoConfigurationPackage(basePackages = "com.example.queues") // its order.* events have one entity type
 class OrderCache {
     final Map<String, String> cache = new ConcurrentHashMap<>();
 

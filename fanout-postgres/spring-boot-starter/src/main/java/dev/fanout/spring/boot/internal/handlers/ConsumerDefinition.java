@@ -51,8 +51,6 @@ record ConsumerDefinition(
     /** An item of another release's method waits for a replica of that release, for about as long as a rolling deploy takes. */
     private static final int MAX_DEFERRALS = 100;
 
-    private static final Duration DEFERRAL = Duration.ofSeconds(3);
-
     /** The tenants that a consumer serves. */
     enum Tenants {
         /** The default tenant. The annotation names none, and the bean shares its queue or does not declare it. */
@@ -63,10 +61,6 @@ record ConsumerDefinition(
         IMPLIED,
         /** Every tenant and every instance, as the annotation demands. */
         ALL
-    }
-
-    static ConsumerDefinition of(DeclaredBean bean, FanoutConsumer annotation) {
-        return of(bean, annotation, List.of());
     }
 
     static ConsumerDefinition of(DeclaredBean bean, FanoutConsumer annotation, List<FanoutHandlerMethod> jobs) {
@@ -104,10 +98,6 @@ record ConsumerDefinition(
         return queue.stream() != null || !annotation.value().isEmpty();
     }
 
-    Stream<DeclaredBean> beans() {
-        return jobs.isEmpty() ? Stream.of(bean) : jobs.stream().map(FanoutHandlerMethod::bean);
-    }
-
     /** Describes a queue that names no stream. That stream also gets the event classes of the queue's other consumers. */
     StreamReader reader(List<ConsumerDefinition> all, ResourceLoader resources) {
         List<DeclaredBean> beans = new ArrayList<>();
@@ -117,10 +107,11 @@ record ConsumerDefinition(
             Filter filter = one.instance == null ? one.queue.filter() : one.instance.filter();
             boolean takesWhatComes = !one.declaresQueue() && (filter == null || filter.isAnyType());
             if (one.queue.name().equals(queue.name()) && !takesWhatComes) {
-                one.beans().forEach(beans::add);
+                one.jobs.forEach(job -> beans.add(job.bean()));
                 one.jobs.forEach(job -> entities.addAll(job.entities()));
                 one.jobs.forEach(job -> required.addAll(job.requiredEntities()));
                 if (one.jobs.isEmpty()) {
+                    beans.add(one.bean);
                     required.addAll(EventClasses.entitiesOf(one.bean, filter, one.methods.payloadClasses(), resources));
                 }
             }
@@ -169,9 +160,8 @@ record ConsumerDefinition(
     }
 
     private static ChildSpec<Connection> queue(DeclaredBean bean, FanoutConsumer annotation) {
-        ChildAttributes named = annotation.value().isEmpty()
-                ? ChildAttributes.named(bean, bean.toString(), "queue", annotation.queue())
-                : ChildAttributes.named(bean, bean.toString(), "value", annotation.value());
+        String set = annotation.value().isEmpty() ? "queue" : "value";
+        var named = ChildAttributes.named(bean, bean.toString(), set, annotation.value() + annotation.queue());
         ChildSpec<Connection> queue = named.renamedFrom(annotation.renamedFrom())
                 .optional("stream", annotation.stream(), ChildSpec::of)
                 .delay(annotation.delay())
@@ -193,10 +183,6 @@ record ConsumerDefinition(
         if (!queue.delay().isZero()) {
             throw bean.refused(
                     "delay belongs to the queue's declaration; set stream to declare the queue, or remove delay");
-        }
-        if (queue.renamedFrom() != null) {
-            throw bean.refused("renamedFrom belongs to the queue's declaration; set stream to declare the queue, or"
-                    + " move renamedFrom there");
         }
         return queue.queue();
     }
@@ -251,10 +237,6 @@ record ConsumerDefinition(
             throw bean.refused(other.bean + " declares queue '" + queue.name()
                     + "' with another stream or delay; use the same values, or another queue");
         }
-        if (!Objects.equals(queue.renamedFrom(), other.queue.renamedFrom())) {
-            throw bean.refused(other.bean + " declares queue '" + queue.name()
-                    + "' with another renamedFrom; set the same value on both");
-        }
         String attribute = differentQueueAttribute(queue, other.queue);
         if (attribute != null) {
             throw bean.refused(other.bean + " declares queue '" + queue.name() + "' with another " + attribute
@@ -266,6 +248,9 @@ record ConsumerDefinition(
         if (!one.retryIntervals().equals(other.retryIntervals())
                 || one.inheritsRetrySchedule() != other.inheritsRetrySchedule()) {
             return "retrySchedule";
+        }
+        if (!Objects.equals(one.renamedFrom(), other.renamedFrom())) {
+            return "renamedFrom";
         }
         if (one.dropsBehind() != other.dropsBehind()) {
             return "dropBehind";
@@ -313,7 +298,7 @@ record ConsumerDefinition(
             if (instance == null && !event.erased() && !methods.handles(event.type())) {
                 if (queue.filter() != null) { // only another release can have enqueued it
                     return item.attempt() < MAX_DEFERRALS
-                            ? Outcome.failed(new DeferredItemException(DEFERRAL))
+                            ? Outcome.failed(new DeferredItemException(Duration.ofSeconds(3)))
                             : Outcome.park("no running release has a method for the type " + event.type());
                 }
                 skipped.report(event);

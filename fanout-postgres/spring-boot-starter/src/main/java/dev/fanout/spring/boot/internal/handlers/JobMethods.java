@@ -8,7 +8,6 @@ import java.lang.reflect.Method;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -29,7 +28,7 @@ final class JobMethods {
                 .flatMap(bean -> EventRoutes.annotated(bean, FanoutConsumer.class).stream()
                         .filter(JobMethods::isJob)
                         .filter(method -> beans.stream().noneMatch(one -> method.equals(one.factoryMethod())))
-                        .map(method -> FanoutHandlerMethod.ofJob(
+                        .map(method -> FanoutHandlerMethod.of(
                                 bean, method, annotationOf(method).getString("value"), resources)))
                 .collect(Collectors.groupingBy(FanoutHandlerMethod::name, TreeMap::new, Collectors.toList()))
                 .values()
@@ -83,10 +82,7 @@ final class JobMethods {
                     .keySet()
                     .forEach(type -> byType.put(type, item -> routes.handle(target, item.event(), item)));
         }
-        return item -> Objects.requireNonNullElse(
-                        byType.get(item.event().type()),
-                        _ -> Outcome.skip(
-                                "no method handles the type " + item.event().type()))
-                .handle(item);
+        ConsumerSpec.Handler skip = _ -> Outcome.skip("no method handles the event's type");
+        return item -> byType.getOrDefault(item.event().type(), skip).handle(item);
     }
 }

@@ -4,7 +4,6 @@ package dev.fanout.spring.boot.internal.handlers;
 import dev.fanout.ChildSpec;
 import java.util.List;
 import java.util.SortedSet;
-import java.util.TreeSet;
 
 /**
  * A handler, a projection or a queue, as {@link DefaultStreams} needs it to select a stream.
@@ -31,22 +30,8 @@ record StreamReader(
         return child.name();
     }
 
-    /** Returns a copy, which the caller may change. */
-    @Override
-    public SortedSet<String> entities() {
-        return new TreeSet<>(entities);
-    }
-
     boolean isQueue() {
         return child.kind() == ChildSpec.Kind.QUEUE;
-    }
-
-    boolean isFromHistory() {
-        return child.isFromHistory();
-    }
-
-    boolean isFromBeginning() {
-        return child.isFromBeginning();
     }
 
     /** Returns whether a reader of several entity types relies on the order across entities. */

@@ -117,19 +117,13 @@ public final class UndeclaredHandlers implements BeanPostProcessor, ApplicationC
                                 .noneMatch(job -> isSame(job.bean(), bean) && job.isDeclaredAs(method, bean.type())))
                 .findFirst()
                 .ifPresent(method -> {
-                    if (annotation == FanoutConsumer.class) {
-                        throw bean.refused(
-                                method,
-                                JobMethods.isJob(method)
-                                        ? "fanout would never call it, because the bean's declared type lacks it; declare "
-                                                + bean.type().getSimpleName()
-                                                + " as the return type of the @Bean method"
-                                        : "fanout would never call it, because the attribute queue applies only to a class or a @Bean method; name the queue as in @FanoutConsumer(\"exports\"), or move the annotation to the class and add @OnEvent to the method");
-                    }
-                    throw bean.refused(
-                            method,
-                            "fanout would never call it, because @" + annotation.getSimpleName()
-                                    + " applies only to a class or a @Bean method; move the annotation to the class and add @OnEvent to the method, or add @Bean");
+                    String job = annotation == FanoutConsumer.class ? " without a value" : "";
+                    String reason = JobMethods.isJob(method)
+                            ? "the bean's declared type lacks it; declare "
+                                    + bean.type().getSimpleName() + " as the return type of the @Bean method"
+                            : "@" + annotation.getSimpleName() + job
+                                    + " applies only to a class or a @Bean method; move the annotation to the class and add @OnEvent to the method, or add @Bean";
+                    throw bean.refused(method, "fanout would never call it, because " + reason);
                 });
     }
 

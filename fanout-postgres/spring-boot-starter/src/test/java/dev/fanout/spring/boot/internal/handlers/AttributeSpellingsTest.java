@@ -177,7 +177,7 @@ class AttributeSpellingsTest {
         FanoutProperties properties = Binder.get(environment).bindOrCreate("fanout", FanoutProperties.class);
         if (annotation == FanoutConsumer.class) {
             var jobs = ConsumerDefinition.of(
-                    bean(Jobs.class, environment), Jobs.class.getAnnotation(FanoutConsumer.class));
+                    bean(Jobs.class, environment), Jobs.class.getAnnotation(FanoutConsumer.class), List.of());
             var queue = new RateDefinitions(properties, List.of(jobs)).queue(jobs.queue());
             return List.of(
                     settings(queue),
