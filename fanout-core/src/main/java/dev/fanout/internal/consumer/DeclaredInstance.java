@@ -10,6 +10,7 @@ import dev.fanout.Outcome;
 import dev.fanout.Queue;
 import dev.fanout.Settings;
 import dev.fanout.Status.Problem;
+import dev.fanout.internal.handler.DeferredItemException;
 import dev.fanout.internal.log.WithdrawnEvents;
 import dev.fanout.internal.problem.ProblemKind;
 import dev.fanout.internal.runtime.SanitizingLogger;

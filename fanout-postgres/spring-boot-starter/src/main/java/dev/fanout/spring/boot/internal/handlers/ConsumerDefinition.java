@@ -9,7 +9,7 @@ import dev.fanout.Fanout;
 import dev.fanout.Filter;
 import dev.fanout.InstanceSpec;
 import dev.fanout.Outcome;
-import dev.fanout.internal.consumer.DeferredItemException;
+import dev.fanout.internal.handler.DeferredItemException;
 import dev.fanout.spring.boot.FanoutConsumer;
 import dev.fanout.spring.boot.internal.handlers.InvocableMethod.Role;
 import java.sql.Connection;

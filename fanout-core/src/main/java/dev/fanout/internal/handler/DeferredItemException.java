@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.fanout.internal.consumer;
+package dev.fanout.internal.handler;
 
 import dev.fanout.Outcome;
 import java.time.Duration;
@@ -16,7 +16,7 @@ public final class DeferredItemException extends RuntimeException {
         this.delay = delay;
     }
 
-    Outcome outcome() {
+    public Outcome outcome() {
         return Outcome.retry(delay);
     }
 }
