@@ -47,7 +47,7 @@ class InstancesPageTest {
     }
 
     // snippet: spring-instances
-    @FanoutConsumer(queue = "reviews", stream = "work", instance = FanoutConsumer.ALL_INSTANCES)
+    @FanoutConsumer(value = "reviews", instance = FanoutConsumer.ALL_INSTANCES)
     record Reviews(Inboxes inboxes) {
 
         @OnEvent
@@ -128,11 +128,7 @@ class InstancesPageTest {
     }
 
     // snippet: spring-back-off
-    @FanoutConsumer(
-            queue = "reviews",
-            stream = "work",
-            instance = FanoutConsumer.ALL_INSTANCES,
-            backOffByInstance = true)
+    @FanoutConsumer(value = "reviews", instance = FanoutConsumer.ALL_INSTANCES, backOffByInstance = true)
     // end
     record BackingOff(Inboxes inboxes) {
         @OnEvent
@@ -160,7 +156,6 @@ class InstancesPageTest {
 
     private ConfigurableApplicationContext start(Class<?>... beans) {
         return Applications.of(database, beans)
-                .properties(Applications.properties("reference/queue-instances.md"))
                 .initializers(starting -> starting.getBeanFactory().registerSingleton("inboxes", inboxes))
                 .run();
     }

@@ -33,6 +33,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -125,8 +126,12 @@ class InferredQueueTest {
         HANDLED.clear();
         FORWARDED.clear();
         BROKEN.set(false);
-        release = new CountDownLatch(1);
         services = new Services(database);
+    }
+
+    @BeforeEach
+    void holdJobs() {
+        release = new CountDownLatch(1);
     }
 
     @AfterEach
