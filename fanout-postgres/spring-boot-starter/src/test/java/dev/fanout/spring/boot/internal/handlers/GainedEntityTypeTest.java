@@ -222,6 +222,18 @@ class GainedEntityTypeTest {
     }
 
     @Test
+    void a_type_that_the_stream_of_its_name_has_lost_is_refused_and_a_new_stream_works() {
+        List<Class<?>> beans = List.of(OfOrders.class, OfCustomers.class);
+        String renamed = "fanout.streams.customer.entities=client";
+        services.stop(start(beans, "fanout.streams.customer.entities=customer"));
+
+        assertThatThrownBy(() -> start(beans, renamed)).hasMessageContaining("streams.NAME.entities=customer");
+
+        publish(start(beans, renamed, "fanout.streams.people.entities=customer"), new Customer("c1"));
+        assertThat(HANDLED).containsExactly("c1");
+    }
+
+    @Test
     void a_handler_that_stops_naming_its_stream_moves() {
         services.stop(start(List.of(NamesOrders.class, Webhook.class), ORDERS));
 
