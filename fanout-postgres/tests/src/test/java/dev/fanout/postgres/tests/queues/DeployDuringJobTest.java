@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.LockSupport;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -91,6 +92,25 @@ class DeployDuringJobTest {
             } catch (InterruptedException _) {
                 return Outcome.applied();
             }
+        });
+
+        assertThat(drain()).containsExactly(1L);
+    }
+
+    @Test
+    void a_job_whose_helper_thread_gives_up_at_the_interrupt_runs_again() {
+        enqueue(1);
+        deployDuring(LONG_LEASE, _ -> {
+            Thread job = Thread.currentThread();
+            Thread helper = Thread.ofPlatform().start(() -> {
+                while (!job.isInterrupted()) {
+                    LockSupport.parkNanos(1_000_000);
+                }
+            });
+            while (helper.isAlive()) { // join would clear the flag
+                LockSupport.parkNanos(1_000_000);
+            }
+            return Outcome.applied();
         });
 
         assertThat(drain()).containsExactly(1L);
