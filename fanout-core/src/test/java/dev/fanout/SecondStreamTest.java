@@ -14,7 +14,7 @@ class SecondStreamTest {
     void a_second_stream_is_refused_also_after_other_options() {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> orders.of("customers"))
-                .withMessageContainingAll("report", "orders", "customers", "entities(..)");
+                .withMessageContainingAll("report", "orders", "customers", "including(..)");
         assertThatIllegalArgumentException().isThrownBy(() -> orders.queue().of("customers"));
     }
 
