@@ -419,7 +419,7 @@ class AppendOrderReplayTest {
     private void startBelowParent() {
         start(builder(s -> s).stream("copy", s -> s.partitions(1))
                 .child("parent", AppendOrderReplayTest::parent)
-                .child(CHILD, c -> view(c).of("copy")));
+                .child(CHILD, c -> c.of("copy").projection(new View(0))));
     }
 
     private void start() {

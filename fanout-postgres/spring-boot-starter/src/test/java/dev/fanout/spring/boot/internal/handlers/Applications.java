@@ -20,13 +20,13 @@ import org.springframework.context.ApplicationContext;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 
 /** Small applications with one stream, {@code orders}. */
-final class Applications {
+public final class Applications {
 
-    static final Duration TIMEOUT = Duration.ofSeconds(60);
+    public static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     private Applications() {}
 
-    static ApplicationContextRunner runner(DataSource dataSource, Class<?>... beans) {
+    public static ApplicationContextRunner runner(DataSource dataSource, Class<?>... beans) {
         return new ApplicationContextRunner()
                 .withConfiguration(AutoConfigurations.of(
                         FanoutAutoConfiguration.class,

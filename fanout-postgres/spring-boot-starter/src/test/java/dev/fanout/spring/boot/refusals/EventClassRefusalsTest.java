@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.fanout.spring.boot.internal.handlers;
+package dev.fanout.spring.boot.refusals;
 
 import static dev.fanout.spring.boot.internal.handlers.Applications.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -25,6 +25,7 @@ import dev.fanout.spring.boot.FanoutEvent;
 import dev.fanout.spring.boot.FanoutHandler;
 import dev.fanout.spring.boot.FanoutProjection;
 import dev.fanout.spring.boot.OnEvent;
+import dev.fanout.spring.boot.internal.handlers.Applications;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
 import java.time.LocalDate;
