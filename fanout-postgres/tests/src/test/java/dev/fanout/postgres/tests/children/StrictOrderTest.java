@@ -282,10 +282,11 @@ class StrictOrderTest {
                 return json;
             }));
         }
-        return builder.child(
-                CHILD,
-                child -> options.apply(
-                        target(mode, child.of(STREAM).filter("check").noRetryOn(ArithmeticException.class))));
+        return builder.child(CHILD, child -> {
+            ChildSpec<Connection> spec =
+                    options.apply(target(mode, child.filter("check").noRetryOn(ArithmeticException.class)));
+            return spec.stream() == null ? spec.of(STREAM) : spec;
+        });
     }
 
     private ChildSpec<Connection> target(Mode mode, ChildSpec<Connection> child) {
