@@ -16,6 +16,7 @@ import dev.fanout.spring.boot.FanoutProjection;
 import dev.fanout.spring.boot.OnEvent;
 import dev.fanout.spring.boot.fallback.Shop.Journal;
 import dev.fanout.spring.boot.fallback.Shop.Placed;
+import dev.fanout.spring.boot.fallback.Shop.Shipped;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
 import java.sql.Connection;
@@ -31,6 +32,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.aop.framework.Advised;
+import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.context.annotation.Import;
 import org.springframework.context.annotation.Scope;
@@ -182,6 +185,32 @@ class UncountedFailuresTest {
         }
     }
 
+    @Import(RefusesReads.class)
+    static class LimitedByAnotherMethod extends Handlers {
+        @Transactional(readOnly = true)
+        @FanoutHandler(value = "charge", fallback = "failed")
+        public void charge(Placed purchase) {
+            CALLS.add("charge");
+            throw new IllegalStateException("declined");
+        }
+
+        @FanoutHandler(value = "charge", maxAttempts = "2", fallback = "notShipped")
+        public void ship(Shipped purchase) {}
+
+        public void notShipped(Shipped purchase, String cause) {}
+    }
+
+    static class Unlimited {
+        @Autowired
+        BeanFactory beans;
+
+        @Transactional
+        @FanoutHandler("charge")
+        public void charge(Placed purchase) {
+            CALLS.add("advisors=" + ((Advised) beans.getBean(Unlimited.class)).getAdvisorCount());
+        }
+    }
+
     /** Gives up at the first failure, and records whether that would count. */
     abstract static class Observed implements FanoutListener {
         @Override
@@ -292,7 +321,7 @@ class UncountedFailuresTest {
     }
 
     @ParameterizedTest
-    @ValueSource(classes = {Reads.class, ScopedReads.class})
+    @ValueSource(classes = {Reads.class, ScopedReads.class, LimitedByAnotherMethod.class})
     void a_failure_of_the_proxy_does_not_count_but_the_same_exception_of_the_method_does(Class<?> handlers) {
         try (Shop shop = new Shop(pool, false, handlers)) {
             REFUSALS.set(4);
@@ -300,6 +329,16 @@ class UncountedFailuresTest {
 
             awaitFallbackAfterTwoCalls();
             assertThat(REFUSALS.get()).isNegative();
+        }
+    }
+
+    @Test
+    void a_handler_without_a_limit_runs_only_the_advice_of_its_transaction() {
+        try (Shop shop = new Shop(pool, false, Unlimited.class)) {
+            shop.publish(new Placed("a"));
+
+            await().atMost(TIMEOUT).until(() -> !CALLS.isEmpty());
+            assertThat(CALLS).containsExactly("advisors=1");
         }
     }
 

@@ -39,12 +39,14 @@ sealed class HandlerProjection
             Object instance,
             InvocableMethod method,
             @Nullable FallbackMethod fallback,
-            FanoutHandlerMethod declared) {
+            FanoutHandlerMethod declared,
+            boolean countsAttempts) {
 
         Outcome handle(Event event, @Nullable Connection tx) throws Exception {
             return declared.requiresNew()
-                    ? JoiningAttributeSource.join(declared.handler().method(), () -> method.handle(instance, event, tx))
-                    : method.handle(instance, event, tx);
+                    ? JoiningAttributeSource.join(
+                            declared.handler().method(), () -> method.handle(instance, event, tx, countsAttempts))
+                    : method.handle(instance, event, tx, countsAttempts);
         }
     }
 
@@ -147,6 +149,9 @@ sealed class HandlerProjection
         Map<String, Target> known = targets;
         if (known == null) {
             known = new HashMap<>();
+            // The limit of any method applies to all methods with this name.
+            boolean limited = methods.stream()
+                    .anyMatch(method -> !method.annotation().maxAttempts().isEmpty());
             for (FanoutHandlerMethod method : methods) {
                 Object instance = method.bean().instance();
                 if (method.transactional()) {
@@ -164,7 +169,8 @@ sealed class HandlerProjection
                 for (var payload : method.payloads().entrySet()) {
                     Class<?> type = payload.getValue();
                     FallbackMethod typed = fallback == null ? null : fallback.decodingTo(type);
-                    known.put(payload.getKey(), new Target(instance, invocable.decodingTo(type), typed, method));
+                    known.put(
+                            payload.getKey(), new Target(instance, invocable.decodingTo(type), typed, method, limited));
                 }
             }
             targets = known;
