@@ -2,7 +2,6 @@
 package dev.fanout.benchmarks;
 
 import dev.fanout.Fanout;
-import dev.fanout.testkit.TestDatabase;
 import java.io.BufferedReader;
 import java.io.File;
 import java.io.IOException;
@@ -23,7 +22,7 @@ import java.util.regex.Pattern;
 import org.springframework.modulith.events.ApplicationModuleListener;
 
 /**
- * Runs {@link InsertApplication}s in a JVM of its own, which can load another build of fanout or another Spring Boot. A
+ * Runs {@link InsertApplication}s in a JVM of its own, which can load another build of fanout. A
  * request is a line with a handler class, a JDBC URL and a number of events, and its answer is the rate of that backlog.
  */
 final class InsertProcess implements AutoCloseable {
@@ -58,21 +57,6 @@ final class InsertProcess implements AutoCloseable {
     static String[] options() {
         String options = System.getProperty("bench.transactions.options", "").strip();
         return options.isEmpty() ? new String[0] : options.split(" +", -1);
-    }
-
-    /** Returns the class path of the group {@code startup}'s application for Modulith, with the benchmark's classes. */
-    static String newerModulith(Path applications) {
-        try {
-            String libraries = Files.readString(applications.resolve("modulith/target/class-path.txt"));
-            return String.join(
-                    File.pathSeparator,
-                    libraries,
-                    locationOf(InsertProcess.class),
-                    locationOf(Fanout.class),
-                    locationOf(TestDatabase.class));
-        } catch (IOException | URISyntaxException e) {
-            throw new IllegalStateException("build the applications with -Pstartup package", e);
-        }
     }
 
     private static String locationOf(Class<?> type) throws URISyntaxException {

@@ -12,7 +12,7 @@ import java.util.function.DoubleSupplier;
 final class ListComparison {
 
     /** The length of each contender's warm-up, in windows. The loop has little code to compile. */
-    private static final Map<String, Integer> WARM_UP_WINDOWS = Map.of("fanout", 10, "modulith1", 10, "hand", 2);
+    private static final Map<String, Integer> WARM_UP_WINDOWS = Map.of("fanout", 10, "modulith", 10, "hand", 2);
 
     /** Uses the contenders, each of which drains a backlog and returns its rate. */
     private interface Drains {
@@ -63,7 +63,7 @@ final class ListComparison {
             hand.pool().setConnectionInitSql(Sql.named("transactions-commit-asynchronously"));
             Map<String, DoubleSupplier> contenders = new LinkedHashMap<>();
             contenders.put("fanout", () -> fanout.rate(InsertApplication.Lists.class, ofFanout.url(), 0));
-            contenders.put("modulith1", () -> modulith.rate(InsertApplication.Modulith.class, ofModulith.url(), 0));
+            contenders.put("modulith", () -> modulith.rate(InsertApplication.Modulith.class, ofModulith.url(), 0));
             contenders.put("hand", () -> hand.rate(bench.form().measured(), new HandLists(hand)));
             try {
                 drains.run(contenders);

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.benchmarks;
 
-import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -50,35 +49,32 @@ final class TransactionsFigure implements Figure {
     }
 
     private static void singleEvents(Bench bench) {
-        String applications = System.getProperty("bench.startup.applications", "");
+        String checkout = System.getProperty("bench.baseline", "");
         Duration window = bench.form().measured();
-        // Without a baseline, the ratios to it show the noise.
         try (InsertProcess fanout = new InsertProcess(InsertProcess.classPath(""), window, InsertProcess.options());
                 InsertProcess baseline =
-                        new InsertProcess(InsertProcess.classPath(System.getProperty("bench.baseline", "")), window);
-                InsertProcess modulith1 = new InsertProcess(InsertProcess.classPath(""), window);
-                InsertProcess modulith2 = applications.isBlank()
-                        ? null
-                        : new InsertProcess(InsertProcess.newerModulith(Path.of(applications)), window)) {
-            Map<String, Handler> eight = pair(fanout, baseline, InsertApplication.EightThreads.class);
-            eight.put("modulith1", new Handler(modulith1, InsertApplication.Modulith.class));
-            if (modulith2 != null) {
-                eight.put("modulith2", new Handler(modulith2, InsertApplication.Modulith.class));
-            }
+                        checkout.isBlank() ? null : new InsertProcess(InsertProcess.classPath(checkout), window);
+                InsertProcess modulith = new InsertProcess(InsertProcess.classPath(""), window)) {
+            Map<String, InsertProcess> builds =
+                    baseline == null ? Map.of("fanout", fanout) : Map.of("fanout", fanout, "baseline", baseline);
+            Map<String, Handler> eight = handlers(builds, InsertApplication.EightThreads.class);
+            eight.put("modulith", new Handler(modulith, InsertApplication.Modulith.class));
             warmUp(bench, eight);
             for (String place : List.of(LOCAL, REMOTE)) {
                 bench.attempt(place + "rates", () -> {
                     rates(bench, place + "eight.", eight, 8);
-                    rates(bench, place + "one.", pair(fanout, baseline, InsertApplication.OneThread.class), 1);
-                    rates(bench, place + "shared.", pair(fanout, baseline, InsertApplication.Shared.class), 0);
+                    rates(bench, place + "one.", handlers(builds, InsertApplication.OneThread.class), 1);
+                    rates(bench, place + "shared.", handlers(builds, InsertApplication.Shared.class), 0);
                 });
             }
         }
         bench.attempt("round trips and requests", () -> requests(bench));
     }
 
-    private static Map<String, Handler> pair(InsertProcess fanout, InsertProcess baseline, Class<?> type) {
-        return new TreeMap<>(Map.of("fanout", new Handler(fanout, type), "baseline", new Handler(baseline, type)));
+    private static Map<String, Handler> handlers(Map<String, InsertProcess> builds, Class<?> type) {
+        Map<String, Handler> handlers = new TreeMap<>();
+        builds.forEach((name, process) -> handlers.put(name, new Handler(process, type)));
+        return handlers;
     }
 
     /** Reports the rate of each JVM's first backlog, and delivers more until its code is compiled. */
@@ -86,7 +82,7 @@ final class TransactionsFigure implements Figure {
         handlers.forEach((name, handler) -> {
             try (DistantDatabase database = new DistantDatabase(bench, false)) {
                 for (int i = 0; i < WARM_UP_BACKLOGS; i++) {
-                    double rate = handler.process().rate(handler.type(), database.url(), WARM_UP_BACKLOG);
+                    double rate = handler.process().rate(handler.type(), database.url(), warmUpBacklog(bench));
                     if (i == 0) {
                         bench.figures().add(FIRST + name, rate, "events/s");
                     }
@@ -132,13 +128,18 @@ final class TransactionsFigure implements Figure {
                         new InsertApplication(InsertApplication.Modulith.class, ofModulith.workload())) {
             bench.figures().add(REMOTE + "ping", ofFanout.roundTripMillis(), "ms");
             Map<String, DoubleSupplier> ways = new TreeMap<>();
-            Map.of("fanout", fanout, "modulith1", modulith).forEach((name, application) -> {
-                application.rate(WARM_UP_BACKLOG);
+            Map.of("fanout", fanout, "modulith", modulith).forEach((name, application) -> {
+                application.rate(warmUpBacklog(bench));
                 bench.figures().add(REMOTE + "added." + name, application.addedRoundTrips(), "trips/event");
                 ways.put(name, () -> application.requestMillis(window));
             });
             compare(bench, REMOTE + "request.", "ms", ways);
         }
+    }
+
+    /** Only the form {@code toy} has a smaller backlog. */
+    private static int warmUpBacklog(Bench bench) {
+        return Math.min(WARM_UP_BACKLOG, bench.form().snapshot() / 10);
     }
 
     private static Duration shortWindow(Bench bench) {
