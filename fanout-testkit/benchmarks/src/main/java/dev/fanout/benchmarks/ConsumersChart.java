@@ -22,7 +22,6 @@ final class ConsumersChart {
 
     private record Series(String key, String label, String colour) {}
 
-    private static final List<Integer> COUNTS = List.of(1, 8, 32);
     private static final List<Row> ROWS = List.of(
             new Row("drain", "Drain of a backlog, events/s (higher is better)"),
             new Row("append", "Transactions/s on 8 threads (higher is better)"),
@@ -43,13 +42,24 @@ final class ConsumersChart {
     private static final int LINE_HEIGHT = 19;
 
     private final Map<String, Double> figures = new HashMap<>();
+    private final List<Integer> counts;
     private final StringBuilder shapes = new StringBuilder();
     private int y = 8;
 
     private ConsumersChart(List<String> lines) {
         lines.stream()
+                .filter(line -> !line.startsWith("#"))
                 .map(line -> line.split(" ", -1))
                 .forEach(words -> figures.put(words[0], Double.valueOf(words[1])));
+        counts = figures.keySet().stream()
+                .filter(name -> name.startsWith("consumers."))
+                .map(name -> Integer.valueOf(name.split("\\.", -1)[1]))
+                .distinct()
+                .sorted()
+                .toList();
+        if (counts.isEmpty()) {
+            throw new IllegalArgumentException("the file has no figures of the group consumers");
+        }
     }
 
     public static void main(String[] args) throws IOException {
@@ -61,11 +71,11 @@ final class ConsumersChart {
 
     private String svg() {
         ROWS.forEach(this::draw);
-        int width = LABEL_WIDTH + COUNTS.size() * COLUMN_WIDTH;
+        int width = LABEL_WIDTH + counts.size() * COLUMN_WIDTH;
         return """
                 <svg xmlns="http://www.w3.org/2000/svg" width="%1$s" height="%2$s" viewBox="0 0 %1$s %2$s"
                      font-family="sans-serif" font-size="13" fill="#1f2328" role="img">
-                <title>fanout and its peers with 1, 8 and 32 consumers</title>
+                <title>fanout and its peers by the number of consumers</title>
                 <rect width="%1$s" height="%2$s" rx="8" fill="#fff"/>
                 %3$s</svg>
                 """.formatted(width, y, shapes);
@@ -77,16 +87,16 @@ final class ConsumersChart {
                 .filter(series -> !row.metric().equals("drain") || !series.key().equals("linger"))
                 .toList();
         double largest = measured.stream()
-                .flatMap(series -> COUNTS.stream().map(count -> value(count, row, series)))
+                .flatMap(series -> counts.stream().map(count -> value(count, row, series)))
                 .reduce(0.0, Math::max);
         y += LINE_HEIGHT;
         text(MARGIN, "<tspan font-weight=\"bold\">" + row.title() + "</tspan>");
         y += LINE_HEIGHT;
-        COUNTS.forEach(count -> text(left(count), count + (count == 1 ? " consumer" : " consumers")));
+        counts.forEach(count -> text(left(count), count + (count == 1 ? " consumer" : " consumers")));
         for (Series series : measured) {
             y += LINE_HEIGHT;
             text(MARGIN, series.label());
-            COUNTS.forEach(count -> bar(left(count), value(count, row, series), largest, series.colour()));
+            counts.forEach(count -> bar(left(count), value(count, row, series), largest, series.colour()));
         }
         y += MARGIN;
     }
@@ -101,8 +111,8 @@ final class ConsumersChart {
         return value;
     }
 
-    private static int left(int count) {
-        return LABEL_WIDTH + COUNTS.indexOf(count) * COLUMN_WIDTH;
+    private int left(int count) {
+        return LABEL_WIDTH + counts.indexOf(count) * COLUMN_WIDTH;
     }
 
     private void bar(int x, double value, double largest, String colour) {
