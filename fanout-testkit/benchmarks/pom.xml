@@ -88,6 +88,7 @@
         <bench.consumers.rounds/>
         <bench.delayed/>
         <bench.documents/>
+        <bench.features/>
         <bench.rounds/>
         <bench.sinks/>
         <bench.sinks.partitions/>
@@ -136,6 +137,7 @@
                 <argument>-Dbench.consumers.rounds=${bench.consumers.rounds}</argument>
                 <argument>-Dbench.delayed=${bench.delayed}</argument>
                 <argument>-Dbench.documents=${bench.documents}</argument>
+                <argument>-Dbench.features=${bench.features}</argument>
                 <argument>-Dbench.rounds=${bench.rounds}</argument>
                 <argument>-Dbench.sinks=${bench.sinks}</argument>
                 <argument>-Dbench.sinks.partitions=${bench.sinks.partitions}</argument>
@@ -186,12 +188,13 @@
       <id>peers</id>
       <properties>
         <bench.peers>DebeziumContender,AxonContender,AxonTrackingContender,ModulithContender</bench.peers>
-        <debezium.version>3.7.1.Final</debezium.version>
-        <axon.version>4.13.0</axon.version>
-        <db-scheduler.version>16.7.1</db-scheduler.version>
-        <hibernate-search.version>8.1.2.Final</hibernate-search.version>
-        <!-- Hibernate Search 8.1 is built for Hibernate ORM 7.1 and Lucene 9. -->
-        <hibernate.version>7.1.1.Final</hibernate.version>
+        <debezium.version>3.8.0.Final</debezium.version>
+        <axon.version>4.13.2</axon.version>
+        <axon-spring.version>4.13.0</axon-spring.version>
+        <db-scheduler.version>16.12.0</db-scheduler.version>
+        <hibernate-search.version>8.2.2.Final</hibernate-search.version>
+        <!-- Hibernate Search 8.2 is built for Hibernate ORM 7.2 and Lucene 9. -->
+        <hibernate.version>7.2.25.Final</hibernate.version>
         <lucene.version>9.12.3</lucene.version>
       </properties>
       <dependencies>
@@ -218,7 +221,7 @@
         <dependency>
           <groupId>org.axonframework</groupId>
           <artifactId>axon-spring</artifactId>
-          <version>${axon.version}</version>
+          <version>${axon-spring.version}</version>
         </dependency>
         <dependency>
           <groupId>org.springframework</groupId>

@@ -82,6 +82,7 @@ public final class Benchmarks {
                         ALL.stream(),
                         Peers.transactions().stream(),
                         Peers.tables().stream(),
+                        Peers.features().stream(),
                         Peers.sinks().stream(),
                         Peers.startup().stream())
                 .flatMap(figures -> figures)
@@ -94,7 +95,7 @@ public final class Benchmarks {
             if (!group.equals("all") && !names.contains(group)) {
                 throw new IllegalArgumentException(
                         "no group is called " + group + ": use all, or some of " + names
-                                + ". The group sinks needs -Psinks, transactions and tables need -Ppeers, and startup needs -Pstartup");
+                                + ". The group sinks needs -Psinks, transactions, tables and features need -Ppeers, and startup needs -Pstartup");
             }
         }
     }

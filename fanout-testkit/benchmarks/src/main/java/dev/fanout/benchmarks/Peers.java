@@ -60,6 +60,11 @@ final class Peers {
         return annotation().map(present -> load("TablesFigure", Figure.class));
     }
 
+    /** Returns the group {@code features}, if the profile {@code peers} has added the Spring starter. */
+    static Optional<Figure> features() {
+        return annotation().map(_ -> load("FeaturesFigure", Figure.class));
+    }
+
     /** Returns the group {@code sinks}, if its profile has put it and the sinks on the class path. */
     static Optional<Figure> sinks() {
         if (Peers.class.getResource("/dev/fanout/kafka/KafkaSink.class") == null) {

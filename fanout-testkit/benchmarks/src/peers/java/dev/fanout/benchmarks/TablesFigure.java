@@ -9,6 +9,7 @@ import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -74,6 +75,7 @@ final class TablesFigure implements Figure {
         Rounds<Rebuild.Form> longestInSwitch = new Rounds<>();
         Rounds<Rebuild.Form> switching = new Rounds<>();
         Rounds<Rebuild.Form> pauses = new Rounds<>();
+        double byHand;
         try (TestDatabase database = bench.migratedDatabase()) {
             database.execute(Sql.named("tables-create"));
             try (TablesApplication application = new TablesApplication(Address.of(database), handler, rows)) {
@@ -91,10 +93,12 @@ final class TablesFigure implements Figure {
                     }
                 }
             }
+            byHand = switchByHand(database, bench.form().drainRounds());
         }
         Figures figures = bench.figures();
         figures.add(prefix + "fill.ratio", rates.medianRatio(Rebuild.Form.BESIDE, Rebuild.Form.IN_PLACE), "x");
         figures.add(prefix + "switch", switching.median(Rebuild.Form.BESIDE), "ms");
+        figures.add(prefix + "switch.hand", byHand, "ms");
         figures.add(prefix + "switch.read.max", longestInSwitch.worst(Rebuild.Form.BESIDE), "ms");
         for (Rebuild.Form form : FORMS) {
             String key = form == Rebuild.Form.BESIDE ? "beside" : "inplace";
@@ -106,6 +110,25 @@ final class TablesFigure implements Figure {
         if (missed.worst(Rebuild.Form.BESIDE) > 0) {
             throw new IllegalStateException("a reader missed a row during a rebuild in copies");
         }
+    }
+
+    /** Returns the median milliseconds of a transaction that replaces the table's rows with those of a copy. */
+    private static double switchByHand(TestDatabase database, int rounds) throws SQLException {
+        database.execute(Sql.named("tables-hand-copy"));
+        List<Double> millis = new ArrayList<>();
+        try (Connection connection = database.connect();
+                PreparedStatement replace = connection.prepareStatement(Sql.named("tables-hand-switch"))) {
+            connection.setAutoCommit(false);
+            for (int round = 0; round < rounds; round++) {
+                database.execute(Sql.named("vacuum-analyze"));
+                database.execute(Sql.named("checkpoint"));
+                long begun = System.nanoTime();
+                replace.execute();
+                connection.commit();
+                millis.add((System.nanoTime() - begun) / 1e6);
+            }
+        }
+        return Statistics.median(millis);
     }
 
     private static Run rebuild(TestDatabase database, TablesApplication application, Rebuild.Form form, int rows) {

@@ -1,0 +1,2 @@
+-- Counts the committed rows of the read model.
+select count(*) from sale

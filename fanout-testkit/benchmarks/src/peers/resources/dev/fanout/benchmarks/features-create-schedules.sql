@@ -1,0 +1,3 @@
+-- The table of the hand-written scheduler.
+create table schedule (name text primary key, due_at timestamptz not null);
+create index on schedule (due_at)

@@ -1,0 +1,2 @@
+-- Creates the copy that the switch by hand reads.
+create table purchase_copy as table purchase
