@@ -161,6 +161,7 @@ create table fanout.queue_flight (
     floor    bigint not null, -- first in, first out: no item with a lower number waits, so nobody looks there again
     items    bigint[] not null, -- what was handed out and had not been settled when this was written
     until    timestamp with time zone[] not null, -- when their leases end: one for each, or one for all
+    holders  bigint[],
     PRIMARY KEY (instance, step)
 ) with (autovacuum_vacuum_threshold=1000, autovacuum_vacuum_scale_factor=0, vacuum_truncate=off);
 
@@ -189,6 +190,7 @@ create table fanout.queue_held (
     holds_entity      boolean not null default false,
     failed_attempts   integer[],
     scheduled_due_at  timestamp with time zone,
+    uncounted_attempt integer,
     PRIMARY KEY (instance, no),
     FOREIGN KEY (entity_no, tenant) REFERENCES fanout.entity(no, tenant),
     FOREIGN KEY (instance, tenant) REFERENCES fanout.queue_instance(no, tenant) ON DELETE CASCADE,

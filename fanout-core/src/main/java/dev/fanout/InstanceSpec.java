@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * @param tenant the instance's tenant; it receives only this tenant's events
  * @param id the instance's id, unique within tenant and queue; 1 to 512 characters
  * @param policy the order in which waiting items are claimed
- * @param inFlight how many items may be claimed at a time, 1 to 10,000; with more than one, order holds per entity
+ * @param inFlight how many items may be handled at a time, 1 to 10,000; with more than one, order holds per entity
  * @param depthLimit how many items may wait; {@link Integer#MAX_VALUE} for no limit
  * @param filter the declarative filter
  * @param function the registered function that events must pass too; null for none
@@ -148,11 +148,11 @@ public record InstanceSpec(
     }
 
     /**
-     * Sets how many items may be claimed at a time. With the default of 1, the instance handles items sequentially.
+     * Sets how many items may be handled at a time. With the default of 1, the instance handles items sequentially.
      * With more, order holds per entity.
      *
-     * <p>A round of items costs two commits, because a consumer claims and acknowledges in batches. If calls take only milliseconds,
-     * choose several times the number of threads.
+     * <p>The limit applies to the calls of all consumers, and to manual claims. A consumer may claim further items ahead of its calls
+     * if the limit has room for all its threads. Otherwise each round of items costs a commit.
      *
      * @param items 1 to 10,000
      * @return the description

@@ -4,6 +4,7 @@ package dev.fanout.internal.consumer;
 import dev.fanout.internal.ratelimit.RateLimiter;
 import dev.fanout.internal.ratelimit.TokenBucket;
 import dev.fanout.internal.store.Claims.Claim;
+import dev.fanout.internal.store.Claims.Holder;
 import dev.fanout.internal.store.Claims.InstanceQueue;
 import dev.fanout.internal.store.Platform;
 import java.time.Duration;
@@ -35,6 +36,11 @@ final class ClaimThrottle {
     @FunctionalInterface
     interface StoreClaim {
         List<Claim> claim(List<InstanceQueue> instanceQueues, int most, Duration lease);
+
+        /** Returns for whom it claims. */
+        default Holder holder() {
+            return Holder.NONE;
+        }
     }
 
     /** Includes the bucket, because a changed rate replaces it and needs another timer. */

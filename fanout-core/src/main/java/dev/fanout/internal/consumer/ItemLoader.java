@@ -9,6 +9,7 @@ import dev.fanout.internal.log.QueueItemEventCache;
 import dev.fanout.internal.log.QueueItemEventCache.Found;
 import dev.fanout.internal.log.WithdrawnEvents;
 import dev.fanout.internal.store.Claims.Claim;
+import dev.fanout.internal.store.Claims.Holder;
 import dev.fanout.internal.store.Claims.Holding;
 import dev.fanout.internal.store.Claims.InstanceQueue;
 import dev.fanout.internal.store.Erasures;
@@ -40,10 +41,10 @@ record ItemLoader(
     private static final String GONE = "its event is not in the history any more";
 
     /** Returns the items of claims that came with their events. If any is left out, it reads them all. */
-    List<Item> load(InstanceQueue instanceQueue, List<Claim> got, List<LogRecord> events) {
+    List<Item> load(InstanceQueue instanceQueue, List<Claim> got, List<LogRecord> events, Holder holder) {
         itemEventCache.dropIfStale();
         if (events.size() < got.size()) {
-            return load(List.of(instanceQueue), got);
+            return load(List.of(instanceQueue), got, holder);
         }
         List<ClaimedItem> items = IntStream.range(0, got.size())
                 .mapToObj(i -> new ClaimedItem(
@@ -52,15 +53,35 @@ record ItemLoader(
         return read(got, Map.of(instanceQueue.no(), instanceQueue), () -> received(items));
     }
 
-    /** Returns the items of some claims on the given instances. */
-    List<Item> load(List<InstanceQueue> instanceQueues, List<Claim> got) {
+    /** Returns the bytes of events up to which a consumer claims ahead of its threads. */
+    static long maxBytesAhead(Settings settings) {
+        return Math.min(settings.slabBytes(), settings.memoryBytes() / 8);
+    }
+
+    /**
+     * Returns the items of some claims on the given instances. A claim does not know the sizes of its events, so this gives back what
+     * exceeds both the holder's threads and {@link #maxBytesAhead}.
+     */
+    List<Item> load(List<InstanceQueue> instanceQueues, List<Claim> got, Holder holder) {
         if (got.isEmpty()) {
             itemEventCache.dropIfStale();
             return List.of();
         }
         Map<Long, InstanceQueue> names =
                 instanceQueues.stream().collect(Collectors.toMap(InstanceQueue::no, instanceQueue -> instanceQueue));
-        Found found = read(got, names, () -> itemEventCache.of(queue, got));
+        boolean isBounded = holder.isAhead() && got.size() > holder.threads();
+        long maxBytes = isBounded ? maxBytesAhead(settings) : Long.MAX_VALUE;
+        Found found = read(got, names, () -> itemEventCache.of(queue, got, maxBytes));
+        int present = (int) got.stream()
+                .map(QueueItemEventCache.EventKey::of)
+                .takeWhile(found.events()::containsKey)
+                .count();
+        if (isBounded && present < got.size()) {
+            // Only an unbounded read proves that an event is gone.
+            int kept = Math.max(holder.threads(), present);
+            settler.giveBack(got.subList(kept, got.size()), names, holder);
+            return load(instanceQueues, got.subList(0, kept), Holder.NONE);
+        }
         List<ClaimedItem> stored = new ArrayList<>();
         List<Claim> gone = new ArrayList<>();
         List<Claim> unreadable = new ArrayList<>();

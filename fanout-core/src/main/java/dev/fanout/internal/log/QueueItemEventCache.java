@@ -81,6 +81,11 @@ public final class QueueItemEventCache {
 
     /** Returns the events of items that were just claimed or listed. */
     public Found of(String queue, List<Claim> items) {
+        return of(queue, items, Long.MAX_VALUE);
+    }
+
+    /** As above, but the later events are absent too once {@code maxBytes} have been read. */
+    public Found of(String queue, List<Claim> items, long maxBytes) {
         long generation;
         Set<EventKey> unreadable = new HashSet<>();
         boolean others = false;
@@ -99,7 +104,7 @@ public final class QueueItemEventCache {
             }
         }
         if (!missing.isEmpty()) {
-            List<LogRecord> read = read(List.copyOf(missing.values()), unreadable);
+            List<LogRecord> read = read(List.copyOf(missing.values()), maxBytes, unreadable);
             read.forEach(record -> events.put(put(queue, record, generation), record.event()));
             others = !read.isEmpty();
         }
@@ -107,17 +112,17 @@ public final class QueueItemEventCache {
     }
 
     /** Reads events, halving the request whenever it is too large. */
-    private List<LogRecord> read(List<Claim> items, Set<EventKey> unreadable) {
+    private List<LogRecord> read(List<Claim> items, long maxBytes, Set<EventKey> unreadable) {
         try {
-            return claims.events(items);
+            return claims.events(items, maxBytes);
         } catch (UnreadableException tooLarge) {
             if (items.size() == 1) {
                 unreadable.add(EventKey.of(items.getFirst()));
                 return new ArrayList<>();
             }
             int half = items.size() / 2;
-            List<LogRecord> records = new ArrayList<>(read(items.subList(0, half), unreadable));
-            records.addAll(read(items.subList(half, items.size()), unreadable));
+            List<LogRecord> records = new ArrayList<>(read(items.subList(0, half), maxBytes / 2, unreadable));
+            records.addAll(read(items.subList(half, items.size()), maxBytes / 2, unreadable));
             return records;
         }
     }

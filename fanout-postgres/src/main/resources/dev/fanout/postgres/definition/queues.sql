@@ -201,8 +201,9 @@ begin
              where f.instance = p_instance
                and f.step = (select n.step from ${schema}.queue_flight n where n.instance = p_instance order by n.step desc limit 1)
             returning f.*)
-        insert into ${schema}.queue_flight (instance, step, floor, items, until)
-        select g.instance, g.step + 1, g.floor, pg_catalog.array_remove(g.items, ${schema}.no_bulk_claims()) || ${schema}.no_bulk_claims(), g.until
+        insert into ${schema}.queue_flight (instance, step, floor, items, until, holders)
+        select g.instance, g.step + 1, g.floor, pg_catalog.array_remove(g.items, ${schema}.no_bulk_claims()) || ${schema}.no_bulk_claims(),
+               g.until, g.holders
           from gone g;
         exit when found or not exists (select from ${schema}.queue_flight f where f.instance = p_instance);
     end loop;
@@ -220,13 +221,15 @@ $$;
 -- Claims items of one instance in any state. Keeps the later items of an entity behind a dead item that holds it back.
 -- p_attempts: the number of failures that make an item dead · p_age: see may_retry_early; null for due items only
 -- p_kind: ANY; FIRST for items without a cause; RETRY for items with a cause, except suspects; SUSPECT for RETRY and one suspect.
--- A suspect is an item whose lease has expired repeatedly, so it may be killing the process.
+-- A suspect is an item whose lease has expired repeatedly, so it may be killing the process. An expiry that has not counted as a failure
+-- counts for that. Otherwise a further crash would raise the attempts of all items that were claimed with the one that causes it.
+-- p_holder: see queue_flight.holders. One that gets a place for each thread may claim any number of new items. Each held item takes a place.
 -- Returns nothing while another claim reads the instance. MUST NOT wait for any row: the caller holds rows of other instances, and a
 -- transaction that settles items of several instances would deadlock with it.
 -- Probes for each item. With the indexes of V75, its cost does not depend on the number of retries. OFFSET and the concatenation keep the
 -- subqueries as probes.
 create or replace function ${schema}.claim_instance(
-        p_instance bigint, p_most integer, p_lease interval, p_attempts integer, p_kind text, p_age interval,
+        p_instance bigint, p_most integer, p_lease interval, p_attempts integer, p_kind text, p_age interval, p_holder bigint default 0,
         out instance bigint, out no bigint, out attempt integer, out entity_no bigint, out version bigint,
         out failures integer, out suspect boolean, out early interval)
     returns setof record language plpgsql as $$
@@ -235,6 +238,8 @@ declare
     v_line   record;
     v_flight record;
     v_busy   bigint[]; -- the entity of each item of queue_item that is in flight
+    v_free   integer; -- the places of the in-flight limit that are not taken
+    v_needed integer; -- those that the holder lacks to have one for each thread; null without a holder
     v_room   integer;
     v_count  integer;
     v_died   bigint[];
@@ -247,7 +252,8 @@ begin
         return;
     end if;
     -- MUST name the step: a scan that skips the locked row would go on to the dead ones below it.
-    select f.step, f.floor, f.items, f.until into v_flight from ${schema}.queue_flight f
+    -- The slices unpack each array once.
+    select f.step, f.floor, f.items[:] as items, f.until[:] as until, f.holders[:] as holders into v_flight from ${schema}.queue_flight f
      where f.instance = p_instance
        and f.step = (select n.step from ${schema}.queue_flight n where n.instance = p_instance order by n.step desc limit 1)
        for no key update skip locked;
@@ -256,23 +262,28 @@ begin
     end if;
 
     -- 1. Expire leases. An acknowledgement may arrive at this moment; the transaction that deletes the row wins.
-    with over as (
-        delete from ${schema}.queue_item q
-         where q.ctid = any (array(
-               select k.ctid from unnest(v_flight.items) with ordinality t (no, nth)
-                cross join lateral (select l.ctid from ${schema}.queue_item l
-                                     where l.instance = p_instance and l.no = t.no for update skip locked) k
-                where coalesce(v_flight.until[t.nth], v_flight.until[1]) <= now()))
-        returning q.*)
-    insert into ${schema}.queue_held (instance, no, entity_no, version, enqueued_at, due_at, attempts, failures, state, tenant, cause)
-    select o.instance, o.no, o.entity_no, o.version, o.enqueued_at, case when p_attempts > 1 then now() end, 1, 1,
-           case when p_attempts > 1 then 'WAITING' else 'DEAD' end, o.tenant, 'its lease was over'
+    -- An item that was claimed ahead may never have started, so this one expiry counts as no failure.
+    with expired as materialized (
+        select k.ctid as place, t.no, coalesce(v_flight.holders[t.nth], v_flight.holders[1], 0) & 1024 <> 0 as ahead
+          from unnest(v_flight.items) with ordinality t (no, nth)
+         cross join lateral (select l.ctid from ${schema}.queue_item l
+                              where l.instance = p_instance and l.no = t.no for update skip locked) k
+         where coalesce(v_flight.until[t.nth], v_flight.until[1]) <= now()
+    ), over as (
+        delete from ${schema}.queue_item q where q.ctid = any (array(select e.place from expired e))
+        returning q.*, q.no in (select e.no from expired e where e.ahead) as ahead)
+    insert into ${schema}.queue_held (instance, no, entity_no, version, enqueued_at, due_at, attempts, failures, state, tenant, cause,
+                                      uncounted_attempt)
+    select o.instance, o.no, o.entity_no, o.version, o.enqueued_at, case when o.ahead or p_attempts > 1 then now() end, 1,
+           case when o.ahead then 0 else 1 end, case when o.ahead or p_attempts > 1 then 'WAITING' else 'DEAD' end, o.tenant,
+           'its lease was over', case when o.ahead then 1 end
       from over o;
     with over as (
         update ${schema}.queue_held h
-           set failures = h.failures + 1, cause = 'its lease was over', held_at = clock_timestamp(),
-               state = case when h.failures + 1 < p_attempts then 'WAITING' else 'DEAD' end,
-               due_at = case when h.failures + 1 < p_attempts then h.due_at end
+           set failures = h.failures + case when h.uncounted_attempt = h.attempts then 0 else 1 end, held_at = clock_timestamp(),
+               cause = case when h.uncounted_attempt = h.attempts then h.cause else 'its lease was over' end,
+               state = case when h.uncounted_attempt = h.attempts or h.failures + 1 < p_attempts then 'WAITING' else 'DEAD' end,
+               due_at = case when h.uncounted_attempt = h.attempts or h.failures + 1 < p_attempts then h.due_at end
          where h.ctid = any (array(
                select t.ctid from ${schema}.queue_held t
                 where t.instance = p_instance and t.state = 'IN_FLIGHT' and t.due_at <= now()
@@ -283,11 +294,17 @@ begin
         perform ${schema}.follow(pg_catalog.array_fill(p_instance, array[pg_catalog.cardinality(v_died)]), v_died);
     end if;
 
-    select coalesce(pg_catalog.array_agg(q.entity_no), '{}') into v_busy
-      from ${schema}.items_by_number(p_instance, v_flight.items) q;
-    v_room := least(p_most, v_line.in_flight - pg_catalog.cardinality(v_busy)
-        - (select count(*) from ${schema}.queue_held h where h.instance = p_instance and h.state = 'IN_FLIGHT'));
-    if v_room <= 0 then
+    with busy as materialized (
+        select q.entity_no, coalesce(v_flight.holders[t.nth], v_flight.holders[1], 0) | 1024 as holder
+          from unnest(v_flight.items) with ordinality t (no, nth)
+         cross join lateral (select l.entity_no from ${schema}.queue_item l where l.instance = p_instance and l.no = t.no offset 0) q)
+    select array(select b.entity_no from busy b), v_line.in_flight - coalesce(sum(h.places), 0),
+           nullif(p_holder & 1023, 0) - coalesce(sum(h.places) filter (where h.holder = p_holder | 1024), 0)
+      into v_busy, v_free, v_needed
+      from (select b.holder, least(count(*), nullif(b.holder & 1023, 0)) as places from busy b group by b.holder) h;
+    v_free := v_free - (select count(*) from ${schema}.queue_held h where h.instance = p_instance and h.state = 'IN_FLIGHT');
+    v_room := least(p_most, v_free);
+    if p_most <= 0 or v_free < least(1, v_needed) then
         return;
     end if;
 
@@ -306,7 +323,7 @@ begin
         select h.no, greatest(h.due_at - now(), interval '0') as early, s.suspect
           from ${schema}.queue_held h
          cross join lateral (select p_kind in ('RETRY', 'SUSPECT') and h.cause = 'its lease was over'
-                                    and h.failures >= least(2, p_attempts - 1) as suspect) s
+                                    and h.failures + pg_catalog.num_nonnulls(h.uncounted_attempt) >= least(2, p_attempts - 1) as suspect) s
          where h.instance = p_instance and h.state = 'WAITING' and h.due_at >= v_from
            and h.due_at <= case when p_age is null then now() else 'infinity' end
            and (h.due_at <= now() or ${schema}.may_retry_early(h, p_age))
@@ -325,9 +342,9 @@ begin
       from due d
      where h.instance = p_instance and h.no = d.no
        and (not d.suspect or d.no = (select min(o.no) from due o where o.suspect))
-    returning h.instance, h.no, h.attempts, h.entity_no, h.version, h.failures, d.suspect, d.early;
+    returning h.instance, h.no, h.attempts, h.entity_no, h.version, h.failures + pg_catalog.num_nonnulls(h.uncounted_attempt), d.suspect, d.early;
     get diagnostics v_count = row_count;
-    v_room := v_room - v_count;
+    v_room := case when v_free - v_count >= v_needed then p_most else v_room end - v_count;
     if v_room <= 0 or p_kind in ('RETRY', 'SUSPECT') then
         return;
     end if;
@@ -395,16 +412,16 @@ begin
              where f.instance = p_instance and f.step = v_flight.step and exists (select from free)
             returning f.step
         ), flies as (
-            select t.no, coalesce(v_flight.until[t.nth], v_flight.until[1]) as until
+            select t.no, coalesce(v_flight.until[t.nth], v_flight.until[1]) as until, coalesce(v_flight.holders[t.nth], v_flight.holders[1], 0) as holder
               from unnest(v_flight.items) with ordinality t (no, nth)
              where exists (select from ${schema}.queue_item q where q.instance = p_instance and q.no = t.no offset 0)
             union all
-            select f.no, now() + p_lease from free f
+            select f.no, now() + p_lease, p_holder from free f
         ), added as (
-            insert into ${schema}.queue_flight (instance, step, floor, items, until)
+            insert into ${schema}.queue_flight (instance, step, floor, items, until, holders)
             select p_instance, g.step + 1, case v_line.policy when 'FIFO' then (select min(l.no) from line l) else 0 end,
                    (select pg_catalog.array_agg(f.no order by f.no) from flies f) || case when v_holds then array[${schema}.no_bulk_claims()] end,
-                   (select pg_catalog.array_agg(f.until order by f.no) from flies f)
+                   (select pg_catalog.array_agg(f.until order by f.no) from flies f), (select pg_catalog.array_agg(f.holder order by f.no) from flies f)
               from gone g
         )
         select p_instance, f.no, 1, f.entity_no, f.version, 0, false, interval '0' from free f;
@@ -415,7 +432,7 @@ $$;
 
 -- Claims from several instances in turn, until it has p_most items.
 create or replace function ${schema}.claim_instances(
-        p_instances bigint[], p_most integer, p_lease interval, p_attempts integer, p_kind text, p_age interval,
+        p_instances bigint[], p_most integer, p_lease interval, p_attempts integer, p_kind text, p_age interval, p_holder bigint default 0,
         out instance bigint, out no bigint, out attempt integer, out entity_no bigint, out version bigint,
         out failures integer, out suspect boolean, out early interval)
     returns setof record language plpgsql as $$
@@ -425,7 +442,7 @@ declare
     v_count    integer;
 begin
     foreach v_instance in array p_instances loop
-        return query select * from ${schema}.claim_instance(v_instance, v_room, p_lease, p_attempts, p_kind, p_age);
+        return query select * from ${schema}.claim_instance(v_instance, v_room, p_lease, p_attempts, p_kind, p_age, p_holder);
         get diagnostics v_count = row_count;
         v_room := v_room - v_count;
         exit when v_room <= 0;

@@ -24,22 +24,30 @@ record RetrySelection(
         return early || !entry.due().isAfter(now) ? Duration.ZERO : Duration.between(now, entry.due());
     }
 
-    boolean accepts(UnsettledItem entry) {
+    /** Takes the item's failures as {@link Retry#failures} defines them. */
+    boolean accepts(UnsettledItem entry, int failures) {
+        if (kind == ClaimKind.ANY) {
+            return claimableIn(entry).isZero();
+        }
         return entry.cause().isEmpty() == (kind == ClaimKind.FIRST)
                 && claimableIn(entry).isZero()
-                && (!isSuspect(entry)
+                && (!isSuspect(entry, failures)
                         || (kind == ClaimKind.SUSPECT
                                 && result.retries().values().stream().noneMatch(Retry::suspect)));
     }
 
-    void claimed(UnsettledItem entry, Claim claim) {
-        if (kind != ClaimKind.FIRST) {
+    void claimed(UnsettledItem entry, Claim claim, int failures) {
+        if (takesOnlyRetries()) {
             Duration early = entry.due().isAfter(now) ? Duration.between(now, entry.due()) : Duration.ZERO;
-            result.retries().put(claim, new Retry(entry.failures(), isSuspect(entry), early));
+            result.retries().put(claim, new Retry(failures, isSuspect(entry, failures), early));
         }
     }
 
-    private boolean isSuspect(UnsettledItem entry) {
-        return entry.cause().equals(ClaimTable.LEASE_EXPIRED) && entry.failures() >= Math.min(2, attempts - 1);
+    boolean takesOnlyRetries() {
+        return kind == ClaimKind.RETRY || kind == ClaimKind.SUSPECT;
+    }
+
+    private boolean isSuspect(UnsettledItem entry, int failures) {
+        return entry.cause().equals(ClaimTable.LEASE_EXPIRED) && failures >= Math.min(2, attempts - 1);
     }
 }

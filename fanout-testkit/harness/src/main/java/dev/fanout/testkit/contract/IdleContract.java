@@ -45,7 +45,8 @@ abstract class IdleContract<T> extends QueueFixture<T> {
         claims.acknowledge(claim(instance, 1));
         assertThat(contents("new")).isEqualTo(NOTHING);
 
-        claims.claimInBulk(List.of(withOneItem("expired")), 1, AT_ONCE).claims();
+        claims.claimInBulk(List.of(withOneItem("expired")), 1, AT_ONCE, Claims.Holder.NONE)
+                .claims();
         assertThat(contents("expired")).isEqualTo(CLAIMABLE);
         claims.hold(claim(withOneItem("extended"), 1), new Holding(true, Duration.ZERO, false, 0, null));
         assertThat(contents("extended")).isEqualTo(CLAIMABLE);

@@ -36,7 +36,9 @@ abstract class InstanceControlContract<T> extends QueueFixture<T> {
 
         assertThat(controls.paused(List.of(instance, instance + 1))).containsExactly(instance);
         assertThat(ids(Selection.PAUSED)).containsExactly("a");
-        assertThat(claims.claimInBulk(List.of(instance), 1, HOUR).claims()).isEmpty();
+        assertThat(claims.claimInBulk(List.of(instance), 1, HOUR, Claims.Holder.NONE)
+                        .claims())
+                .isEmpty();
         assertThat(claims.claim(List.of(instance), 1, HOUR, 5)).isEmpty();
         assertThat(claims.nonEmptyInstanceQueues(QUEUE, 0, 10)).isEmpty();
         assertThat(store.claims().contents(List.of(ALL, new Target(QUEUE, TENANT, "a"))))
@@ -44,7 +46,9 @@ abstract class InstanceControlContract<T> extends QueueFixture<T> {
         assertThat(claims.statistics(100, 100).get(0).longestUnclaimed()).isNull();
 
         assertThat(controls.pause(instance, false)).isTrue();
-        assertThat(claims.claimInBulk(List.of(instance), 1, HOUR).claims()).hasSize(1);
+        assertThat(claims.claimInBulk(List.of(instance), 1, HOUR, Claims.Holder.NONE)
+                        .claims())
+                .hasSize(1);
     }
 
     @Test
@@ -70,16 +74,16 @@ abstract class InstanceControlContract<T> extends QueueFixture<T> {
         assertThat(controls.retryNow(failing)).isEqualTo(1);
         Claims selective = store.claims();
         assertThat(selective
-                        .claim(List.of(failing), 0, HOUR, 5, ClaimKind.FIRST, null)
+                        .claim(List.of(failing), 0, HOUR, 5, ClaimKind.FIRST, null, Claims.Holder.NONE)
                         .requeued())
                 .containsExactly(failing);
         claims.hold(
                 selective
-                        .claim(List.of(failing), 1, HOUR, 5, ClaimKind.RETRY, null)
+                        .claim(List.of(failing), 1, HOUR, 5, ClaimKind.RETRY, null, Claims.Holder.NONE)
                         .claims(),
                 new Holding(false, HOUR, false, 0, "again"));
         assertThat(selective
-                        .claim(List.of(failing), 0, HOUR, 5, ClaimKind.FIRST, null)
+                        .claim(List.of(failing), 0, HOUR, 5, ClaimKind.FIRST, null, Claims.Holder.NONE)
                         .requeued())
                 .isEmpty();
     }
@@ -151,7 +155,10 @@ abstract class InstanceControlContract<T> extends QueueFixture<T> {
         long drained = withItems("one", 1);
         List<Long> both = List.of(drained, withItems("two", 2));
 
-        assertThat(store.claims().claimInBulk(both, 10, HOUR).drained()).containsExactly(drained);
+        assertThat(store.claims()
+                        .claimInBulk(both, 10, HOUR, Claims.Holder.NONE)
+                        .drained())
+                .containsExactly(drained);
     }
 
     private long withItems(String id, int items) {

@@ -350,8 +350,9 @@ abstract class QueueContract<T> extends StoreFixture<T> {
                 InstanceSpec.of("late").fromBeginning());
         long a = stored("a").no();
         store.cursors().advance(checkpoint(4, items(a, 0, 1, 2, 3)));
-        List<Claim> claims =
-                store.claims().claimInBulk(List.of(a), 1, Duration.ofMinutes(1)).claims();
+        List<Claim> claims = store.claims()
+                .claimInBulk(List.of(a), 1, Duration.ofMinutes(1), Claims.Holder.NONE)
+                .claims();
         assertThat(store.claims().hold(claims, new Holding(false, Duration.ZERO, true, 0, "dead")))
                 .isEmpty();
 

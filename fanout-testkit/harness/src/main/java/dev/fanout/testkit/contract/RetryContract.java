@@ -259,7 +259,7 @@ abstract class RetryContract<T> extends QueueFixture<T> {
     }
 
     private Claimed claimKind(long instance, ClaimKind kind, @Nullable Duration age) {
-        return store.claims().claim(List.of(instance), 9, MINUTE, 5, kind, age);
+        return store.claims().claim(List.of(instance), 9, MINUTE, 5, kind, age, Claims.Holder.NONE);
     }
 
     private long enqueueOnePerEntity(int entities) {

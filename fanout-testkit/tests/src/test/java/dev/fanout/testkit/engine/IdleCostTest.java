@@ -172,7 +172,7 @@ class IdleCostTest extends VirtualScene {
             append(api, "1");
             time.settle();
             claims.hold(
-                    claims.claimInBulk(instance, 1, MINUTE).claims(),
+                    claims.claimInBulk(instance, 1, MINUTE, Claims.Holder.NONE).claims(),
                     new Claims.Holding(false, Duration.ZERO, true, 0, cause));
             idle(0);
             api.queue("jobs").discard(api.queue("jobs").dead("a", 1));

@@ -3,6 +3,7 @@ package dev.fanout.postgres.tests.differential;
 
 import dev.fanout.InstanceSpec;
 import dev.fanout.InstanceSpec.Policy;
+import dev.fanout.internal.store.Claims;
 import dev.fanout.internal.store.Claims.Claim;
 import dev.fanout.internal.store.Claims.Holding;
 import dev.fanout.internal.store.Claims.InstanceQueue;
@@ -107,7 +108,10 @@ final class Consumers {
             List<Long> numbers = lines.stream().map(side.lines::no).toList();
             Duration lease = over ? Duration.ZERO : LONG;
             List<Claim> claims = plain
-                    ? side.store.claims().claimInBulk(numbers, most, lease).claims()
+                    ? side.store
+                            .claims()
+                            .claimInBulk(numbers, most, lease, Claims.Holder.NONE)
+                            .claims()
                     : side.store.claims().claim(numbers, most, lease, 2);
             side.lines.took(sorted(claims, side));
             return words(claims, side) + Retries.items(side, claims) + (isInOrder(claims) ? "" : "\n    out of order");
@@ -230,7 +234,7 @@ final class Consumers {
         }
 
         private static String events(List<Claim> claims, Side<?> side) {
-            return side.store.claims().events(claims).stream()
+            return side.store.claims().events(claims, Long.MAX_VALUE).stream()
                     .map(record -> "\n    " + Words.event(record.event()) + " (" + record.size() + ")")
                     .sorted()
                     .collect(Collectors.joining());

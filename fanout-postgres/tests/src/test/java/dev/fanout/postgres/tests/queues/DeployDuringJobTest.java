@@ -142,9 +142,24 @@ class DeployDuringJobTest {
             await().atMost(PATIENCE).until(() -> handled.contains("other"));
             assertThat(handled).containsExactly("other");
         }
-        assertThat(database.number("select count(*) from fanout.queue_held where version = 1 and state = 'WAITING'"
+        assertThat(database.number("select count(*) from fanout.queue_held where version = 1 and state = 'IN_FLIGHT'"
                         + " and failures = 0 and due_at between now() + interval '55 min' and now() + interval '1 h'"))
                 .isOne();
+    }
+
+    @Test
+    void a_call_that_still_runs_keeps_its_place_and_the_items_behind_it_take_none() {
+        enqueue(3);
+        deployDuring(LONG_LEASE, _ -> hanging.join());
+
+        try (Fanout<Connection> next = start(database.dataSource())) {
+            for (int i = 0; i < 8; i++) {
+                Engines.append(next, "other-" + i);
+            }
+            await().atMost(PATIENCE).until(() -> items(next) == 11);
+
+            assertThat(next.queue("jobs").claim(100, LONG_LEASE)).hasSize(7);
+        }
     }
 
     @ParameterizedTest

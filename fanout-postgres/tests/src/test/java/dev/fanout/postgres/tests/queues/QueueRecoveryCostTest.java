@@ -84,7 +84,13 @@ class QueueRecoveryCostTest extends CostFixture {
                     claims.instanceQueue("jobs0", "default", "i0").orElseThrow().no());
             costs.put("first attempts beside due retries", node.buffers(12, 8, i -> {
                 List<Claims.Claim> claimed = claims.claim(
-                                instance, 8, Duration.ofMinutes(1), 10, Claims.ClaimKind.FIRST, null)
+                                instance,
+                                8,
+                                Duration.ofMinutes(1),
+                                10,
+                                Claims.ClaimKind.FIRST,
+                                null,
+                                Claims.Holder.NONE)
                         .claims();
                 assertThat(claimed).hasSize(8);
                 claims.acknowledge(claimed);

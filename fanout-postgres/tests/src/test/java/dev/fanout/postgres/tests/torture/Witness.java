@@ -96,7 +96,7 @@ final class Witness {
     }
 
     private void handed(List<Claim> got, long asked) {
-        List<LogRecord> events = got.isEmpty() ? List.of() : store.claims().events(got);
+        List<LogRecord> events = got.isEmpty() ? List.of() : store.claims().events(got, Long.MAX_VALUE);
         for (Claim claim : got) {
             InstanceQueue line = lines.get(claim.instanceNo());
             events.stream()
