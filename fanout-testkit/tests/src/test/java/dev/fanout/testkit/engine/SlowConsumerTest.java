@@ -74,9 +74,9 @@ class SlowConsumerTest extends QueueScene {
         assertThat(calls).hasSize(FAST_CALLS);
         assertThat(free).as("released during the last call").hasSize(entities == 1 ? 0 : ITEMS - FAST_CALLS);
         free.addAll(queue.claim(ITEMS, Duration.ofMinutes(1)));
-        // Items that were put behind a renewed lease of their entity are claimed one by one.
-        int claimable = entities == 1 && millis == 60_000 ? 1 : ITEMS - FAST_CALLS;
-        assertThat(free).hasSize(claimable);
+        // The items of one entity are claimed one by one once they wait behind a renewed lease or a failure.
+        int claimable = entities == 1 ? 1 : ITEMS - FAST_CALLS;
+        assertThat(free).hasSize(millis == 200 ? ITEMS - FAST_CALLS : claimable);
         assertThat(queue.depths(1).get(0).items()).isEqualTo(ITEMS - FAST_CALLS);
 
         // The items still have all of their attempts.
