@@ -44,7 +44,8 @@ class LoneJobCostTest extends VirtualScene {
         }
 
         assertThat(handled).hasValue(JOBS);
-        assertThat(tasks.get() / (double) JOBS).as("tasks per job").isLessThan(0);
+        // This includes the relay, the enqueue and the node's periodic work. A renewal task per job would add one.
+        assertThat(tasks.get() / (double) JOBS).as("tasks per job").isLessThan(8.5);
     }
 
     private Platform counting(Platform platform) {
