@@ -82,6 +82,14 @@ class GainedEntityTypeTest {
         }
     }
 
+    @FanoutProjection(name = "crm", stream = "orders")
+    static class Crm extends Webhook {}
+
+    static class OfInvoices {
+        @FanoutHandler(value = "report", concurrency = "1")
+        void on(Invoice invoice) {}
+    }
+
     static class OfSales {
         @FanoutHandler(value = "report", stream = "sales", concurrency = "1")
         void on(Order order) {
@@ -219,6 +227,48 @@ class GainedEntityTypeTest {
 
         assertThat(HANDLED).containsExactly("c1", "o1");
         assertThat(FORWARDED).containsExactly("o1");
+    }
+
+    @Test
+    void a_declared_stream_gets_a_type_that_another_service_has_stored_for_it() {
+        services.start("crm", List.of(Crm.class), ORDERS + ",customer");
+
+        for (String id : List.of("c1", "c2")) {
+            Service shop = start(List.of(OfInvoices.class, OfCustomers.class), ORDERS);
+            publish(shop, new Customer(id));
+            services.stop(shop);
+        }
+
+        assertThat(FORWARDED).containsExactly("c1", "c2");
+        assertThat(HANDLED).containsExactly("c1", "c2");
+    }
+
+    @Test
+    void a_declared_stream_gets_no_type_that_no_service_has_stored_for_it() {
+        services.start("crm", List.of(Crm.class), ORDERS);
+
+        publish(start(List.of(OfInvoices.class, OfCustomers.class), ORDERS), new Customer("c1"), new Order("o1"));
+
+        assertThat(FORWARDED).containsExactly("o1");
+        assertThat(HANDLED).containsExactly("c1");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void a_handler_does_not_take_a_stored_type_from_the_reader_of_another_service(boolean isNeeded) {
+        services.start("crm", List.of(Crm.class), ORDERS + ",customer");
+        services.stop(start(List.of(OfOrders.class), ORDERS));
+        List<Class<?>> beans = List.of(OfOrders.class, OfCustomers.class);
+
+        assertThatThrownBy(() -> start(beans, ORDERS))
+                .hasMessageContainingAll("'crm'", "fanout.streams.orders.entities", "Add or remove an entity type");
+
+        if (!isNeeded) {
+            database.execute("update fanout.stream set entity_types = array_remove(entity_types, 'customer')");
+        }
+        publish(start(beans, isNeeded ? ORDERS + ",customer" : ORDERS), new Customer("c1"));
+        assertThat(FORWARDED).isEqualTo(isNeeded ? List.of("c1") : List.of());
+        assertThat(HANDLED).containsExactly("c1");
     }
 
     @Test
