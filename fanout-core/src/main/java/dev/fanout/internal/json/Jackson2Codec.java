@@ -116,7 +116,8 @@ public final class Jackson2Codec implements Codec, BoundedEncoder, MemberEncoder
         }
         this.mapper = new MapperCopy(mapper)
                 .registerModule(new Jackson2ForeignTreeModule())
-                .registerModule(new Jackson2LostFieldsModule(roundTrips))
+                .registerModule(new SimpleModule("fanout-lost-fields")
+                        .setSerializerModifier(new Jackson2LostFieldsCheck(roundTrips)))
                 .registerModule(Jackson2Restorer.module(this::mapper));
         if (keepOffsets && !mapper.getDeserializationConfig().hasExplicitTimeZone()) {
             this.mapper.disable(DeserializationFeature.ADJUST_DATES_TO_CONTEXT_TIME_ZONE);

@@ -39,7 +39,7 @@ final class Jackson2ForeignTreeModule extends SimpleModule {
             @Override
             public @Nullable JsonDeserializer<?> findBeanDeserializer(
                     JavaType type, DeserializationConfig config, BeanDescription bean) {
-                return isForeign(type) ? new Jackson2TreeDeserializer(type.getRawClass()) : null;
+                return isForeign(type) ? treeDeserializer(type.getRawClass()) : null;
             }
         });
     }
@@ -56,17 +56,12 @@ final class Jackson2ForeignTreeModule extends SimpleModule {
         }
     }
 
-    private static final class Jackson2TreeDeserializer extends JsonDeserializer<Object> {
-
-        private final Class<?> type;
-
-        Jackson2TreeDeserializer(Class<?> type) {
-            this.type = type;
-        }
-
-        @Override
-        public Object deserialize(JsonParser parser, DeserializationContext context) throws IOException {
-            return ForeignTreeTextConverter.read(context.readTree(parser).toString(), type);
-        }
+    private static JsonDeserializer<Object> treeDeserializer(Class<?> type) {
+        return new JsonDeserializer<>() {
+            @Override
+            public Object deserialize(JsonParser parser, DeserializationContext context) throws IOException {
+                return ForeignTreeTextConverter.read(context.readTree(parser).toString(), type);
+            }
+        };
     }
 }

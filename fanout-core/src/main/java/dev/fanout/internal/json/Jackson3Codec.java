@@ -25,6 +25,7 @@ import tools.jackson.databind.ObjectWriter;
 import tools.jackson.databind.cfg.DateTimeFeature;
 import tools.jackson.databind.cfg.EnumFeature;
 import tools.jackson.databind.json.JsonMapper;
+import tools.jackson.databind.module.SimpleModule;
 
 /** Reads and writes with Jackson 3. Safe for use by many threads. */
 public final class Jackson3Codec implements Codec, BoundedEncoder, MemberEncoder, PropertyNames {
@@ -83,7 +84,8 @@ public final class Jackson3Codec implements Codec, BoundedEncoder, MemberEncoder
             copy.disable(DateTimeFeature.ADJUST_DATES_TO_CONTEXT_TIME_ZONE);
         }
         this.mapper = copy.addModule(new Jackson3ForeignTreeModule())
-                .addModule(new Jackson3LostFieldsModule(roundTrips))
+                .addModule(new SimpleModule("fanout-lost-fields")
+                        .setSerializerModifier(new Jackson3LostFieldsCheck(roundTrips)))
                 .addModule(Jackson3Restorer.module(this::mapper))
                 .build();
         this.strict = JsonFactory.builder()

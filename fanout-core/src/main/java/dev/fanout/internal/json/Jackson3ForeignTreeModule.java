@@ -39,7 +39,7 @@ final class Jackson3ForeignTreeModule extends SimpleModule {
             @Override
             public @Nullable ValueDeserializer<?> findBeanDeserializer(
                     JavaType type, DeserializationConfig config, BeanDescription.Supplier bean) {
-                return isForeign(type.getRawClass()) ? new Jackson3TreeDeserializer(type.getRawClass()) : null;
+                return isForeign(type.getRawClass()) ? treeDeserializer(type.getRawClass()) : null;
             }
 
             @Override
@@ -61,17 +61,12 @@ final class Jackson3ForeignTreeModule extends SimpleModule {
         }
     }
 
-    private static final class Jackson3TreeDeserializer extends ValueDeserializer<Object> {
-
-        private final Class<?> type;
-
-        Jackson3TreeDeserializer(Class<?> type) {
-            this.type = type;
-        }
-
-        @Override
-        public Object deserialize(JsonParser parser, DeserializationContext context) {
-            return ForeignTreeTextConverter.read(context.readTree(parser).toString(), type);
-        }
+    private static ValueDeserializer<Object> treeDeserializer(Class<?> type) {
+        return new ValueDeserializer<>() {
+            @Override
+            public Object deserialize(JsonParser parser, DeserializationContext context) {
+                return ForeignTreeTextConverter.read(context.readTree(parser).toString(), type);
+            }
+        };
     }
 }

@@ -1,9 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.json;
 
+import com.fasterxml.jackson.annotation.JacksonInject;
+import com.fasterxml.jackson.annotation.JsonBackReference;
+import com.fasterxml.jackson.annotation.JsonIdentityReference;
+import com.fasterxml.jackson.annotation.JsonIgnore;
+import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.annotation.JsonIgnoreType;
+import com.fasterxml.jackson.annotation.JsonIncludeProperties;
 import com.fasterxml.jackson.annotation.JsonProperty;
+import com.fasterxml.jackson.annotation.JsonTypeInfo;
+import com.fasterxml.jackson.annotation.JsonView;
 import dev.fanout.CodecException;
+import java.lang.annotation.Annotation;
 import java.lang.reflect.AnnotatedElement;
 import java.lang.reflect.Field;
 import java.lang.reflect.Member;
@@ -19,6 +28,17 @@ import org.jspecify.annotations.Nullable;
 /** Finds the fields that Jackson would silently leave out. Names only the annotations that both versions share. */
 final class PayloadClasses {
 
+    /** The annotations that change how a property's value is written or read. */
+    static final List<Class<? extends Annotation>> CUSTOMIZING = List.of(
+            JsonTypeInfo.class,
+            JsonView.class,
+            JsonIdentityReference.class,
+            JsonIgnoreProperties.class,
+            JsonIncludeProperties.class);
+
+    static final List<Class<? extends Annotation>> EXCLUDING =
+            List.of(JsonIgnore.class, JsonBackReference.class, JacksonInject.class);
+
     private PayloadClasses() {}
 
     /**
@@ -27,10 +47,12 @@ final class PayloadClasses {
      * <p>A class without properties loses all of its fields. A class with fewer properties than fields loses those that
      * other classes can read. Its other fields are internal state, such as a cached hash code.
      *
-     * @param written the Java names of the properties that Jackson writes
+     * @param properties the properties that Jackson writes
      * @param configured the names of the fields and methods that the application has annotated or ignored
      */
-    static @Nullable String lostOnWrite(Class<?> type, Set<String> written, Set<String> configured) {
+    static @Nullable String lostOnWrite(Class<?> type, List<BeanShape.Property> properties, Set<String> configured) {
+        List<String> written =
+                properties.stream().map(BeanShape.Property::javaName).distinct().toList();
         List<Field> fields = unconfiguredFields(type, configured);
         // A property under another name may carry a field's content.
         if (written.stream()

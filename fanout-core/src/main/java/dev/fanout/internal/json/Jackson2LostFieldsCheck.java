@@ -1,15 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.json;
 
-import com.fasterxml.jackson.annotation.JacksonInject;
-import com.fasterxml.jackson.annotation.JsonBackReference;
-import com.fasterxml.jackson.annotation.JsonIdentityReference;
-import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.annotation.JsonIncludeProperties;
 import com.fasterxml.jackson.annotation.JsonProperty;
-import com.fasterxml.jackson.annotation.JsonTypeInfo;
-import com.fasterxml.jackson.annotation.JsonView;
 import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.databind.BeanDescription;
 import com.fasterxml.jackson.databind.JsonSerializer;
@@ -21,7 +15,6 @@ import com.fasterxml.jackson.databind.introspect.AnnotatedClass;
 import com.fasterxml.jackson.databind.introspect.AnnotatedMember;
 import com.fasterxml.jackson.databind.introspect.BeanPropertyDefinition;
 import com.fasterxml.jackson.databind.jsontype.TypeSerializer;
-import com.fasterxml.jackson.databind.module.SimpleModule;
 import com.fasterxml.jackson.databind.ser.BeanSerializerModifier;
 import com.fasterxml.jackson.databind.ser.impl.UnknownSerializer;
 import com.fasterxml.jackson.databind.ser.std.BeanSerializerBase;
@@ -31,77 +24,49 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /** Makes Jackson 2 refuse to write an object, at any depth, whose fields it would silently leave out. */
-final class Jackson2LostFieldsModule extends SimpleModule {
+final class Jackson2LostFieldsCheck extends BeanSerializerModifier {
 
     private static final long serialVersionUID = 1L;
 
     private final transient RoundTripCheck roundTrips;
 
-    Jackson2LostFieldsModule(RoundTripCheck roundTrips) {
-        super(Jackson2LostFieldsModule.class.getName());
+    Jackson2LostFieldsCheck(RoundTripCheck roundTrips) {
         this.roundTrips = roundTrips;
     }
 
     @Override
-    public void setupModule(SetupContext context) {
-        context.addBeanSerializerModifier(new Modifier(roundTrips));
-    }
-
-    private static final class Modifier extends BeanSerializerModifier {
-
-        private static final long serialVersionUID = 1L;
-
-        private final transient RoundTripCheck roundTrips;
-
-        Modifier(RoundTripCheck roundTrips) {
-            this.roundTrips = roundTrips;
+    public JsonSerializer<?> modifySerializer(
+            SerializationConfig config, BeanDescription bean, JsonSerializer<?> serializer) {
+        if (!(serializer instanceof BeanSerializerBase || serializer instanceof UnknownSerializer)) {
+            return serializer;
         }
-
-        @Override
-        public JsonSerializer<?> modifySerializer(
-                SerializationConfig config, BeanDescription bean, JsonSerializer<?> serializer) {
-            if (!(serializer instanceof BeanSerializerBase || serializer instanceof UnknownSerializer)) {
-                return serializer;
-            }
-            if (bean.findAnyGetter() != null || bean.getClassInfo().hasAnnotation(JsonIncludeProperties.class)) {
-                return serializer;
-            }
-            Set<String> written = bean.findProperties().stream()
-                    .filter(BeanPropertyDefinition::couldSerialize)
-                    .map(BeanPropertyDefinition::getInternalName)
-                    .collect(Collectors.toSet());
-            Class<?> type = bean.getBeanClass();
-            Set<String> configured = configured(bean.getClassInfo());
-            String problem = PayloadClasses.lostOnWrite(type, written, configured);
-            if (problem != null) {
-                // Fails at the first value, because a property of this type may always be null.
-                return new Refusal(problem);
-            }
-            List<BeanShape.Property> properties = bean.findProperties().stream()
-                    .filter(BeanPropertyDefinition::couldSerialize)
-                    .map(property -> describe(property))
-                    .toList();
-            roundTrips.register(BeanShape.of(type, properties, configured));
-            return serializer instanceof UnknownSerializer && PayloadClasses.ignoresAllFields(type, configured)
-                    ? new EmptyObject(type)
-                    : serializer;
+        if (bean.findAnyGetter() != null || bean.getClassInfo().hasAnnotation(JsonIncludeProperties.class)) {
+            return serializer;
         }
+        List<BeanShape.Property> properties = bean.findProperties().stream()
+                .filter(BeanPropertyDefinition::couldSerialize)
+                .map(property -> describe(property))
+                .toList();
+        Class<?> type = bean.getBeanClass();
+        Set<String> configured = configured(bean.getClassInfo());
+        String problem = PayloadClasses.lostOnWrite(type, properties, configured);
+        if (problem != null) {
+            // Fails at the first value, because a property of this type may always be null.
+            return new Refusal(problem);
+        }
+        roundTrips.register(BeanShape.of(type, properties, configured));
+        return serializer instanceof UnknownSerializer && PayloadClasses.ignoresAllFields(type, configured)
+                ? new EmptyObject(type)
+                : serializer;
     }
 
     private static BeanShape.Property describe(BeanPropertyDefinition property) {
         AnnotatedMember accessor = property.getAccessor();
-        boolean customized = Stream.of(
-                        JsonSerialize.class,
-                        JsonDeserialize.class,
-                        JsonTypeInfo.class,
-                        JsonView.class,
-                        JsonIdentityReference.class,
-                        JsonIgnoreProperties.class,
-                        JsonIncludeProperties.class)
-                .anyMatch(accessor::hasAnnotation);
+        boolean customized = accessor.hasAnnotation(JsonSerialize.class)
+                || accessor.hasAnnotation(JsonDeserialize.class)
+                || PayloadClasses.CUSTOMIZING.stream().anyMatch(accessor::hasAnnotation);
         return new BeanShape.Property(property.getInternalName(), property.couldDeserialize(), customized);
     }
 
@@ -121,10 +86,8 @@ final class Jackson2LostFieldsModule extends SimpleModule {
         type.fields().forEach(members::add);
         type.memberMethods().forEach(members::add);
         Set<String> names = members.stream()
-                .filter(member -> member.hasAnnotation(JsonIgnore.class)
-                        || PayloadClasses.configures(member.getAnnotation(JsonProperty.class), member.getMember())
-                        || member.hasAnnotation(JsonBackReference.class)
-                        || member.hasAnnotation(JacksonInject.class))
+                .filter(member -> PayloadClasses.EXCLUDING.stream().anyMatch(member::hasAnnotation)
+                        || PayloadClasses.configures(member.getAnnotation(JsonProperty.class), member.getMember()))
                 .map(AnnotatedMember::getName)
                 .collect(Collectors.toCollection(HashSet::new));
         names.addAll(JsonIgnoreProperties.Value.from(type.getAnnotation(JsonIgnoreProperties.class))
