@@ -42,18 +42,14 @@ final class AuditedIndex implements AuditedStore {
     private final String index;
     private final DocumentEncoder encoder;
     private final DocumentKeys keys;
-    private final StoredDocuments documents;
-    private final DocumentRepair repairs;
 
-    AuditedIndex(RestApi api, Indexes indexes, int generation, DocumentEncoder encoder, BulkOutcomes outcomes) {
-        this.api = api;
+    AuditedIndex(Indexes indexes, int generation, DocumentEncoder encoder) {
+        this.api = indexes.api;
         this.indexes = indexes;
         this.generation = generation;
         this.index = indexes.index(generation);
         this.encoder = encoder;
         this.keys = encoder.keys();
-        this.documents = new StoredDocuments(api, indexes, keys);
-        this.repairs = new DocumentRepair(api, indexes, generation, encoder, outcomes);
     }
 
     /**
@@ -160,7 +156,7 @@ final class AuditedIndex implements AuditedStore {
         StoredDocument stored = place.stored();
         return Objects.equals(revision, repair.found().revision())
                 && (stored == null || isOwn(place, stored))
-                && repairs.write(place, repair);
+                && new DocumentRepair(indexes, generation, encoder).write(place, repair);
     }
 
     /** Returns nothing if the sink's own index is missing. */
@@ -191,8 +187,8 @@ final class AuditedIndex implements AuditedStore {
                 entities.put(addresses.get(i), entity);
             }
         }
-        Map<DocumentAddress, StoredDocument> stored = documents.getWhole(generation, addresses, vectors);
-        Map<EntityRef, Long> deleted = documents.deleted(List.copyOf(entities.values()));
+        Map<DocumentAddress, StoredDocument> stored = indexes.documents().getWhole(generation, addresses, vectors);
+        Map<EntityRef, Long> deleted = indexes.documents().deleted(List.copyOf(entities.values()));
         List<Place> places = new ArrayList<>();
         for (DocumentAddress address : addresses) {
             EntityRef entity = entities.get(address);

@@ -73,21 +73,19 @@ final class BulkWriter {
     private volatile int chunkEvents = MAX_CHUNK_EVENTS;
 
     BulkWriter(
-            RestApi api,
             Indexes indexes,
             int generation,
             DocumentEncoder encoder,
-            BulkOutcomes outcomes,
             ConflictResolver conflicts,
             int maxBytes,
             LongSupplier nanoTime) {
-        this.api = api;
+        this.api = indexes.api;
         this.indexes = indexes;
         this.generation = generation;
         this.encoder = encoder;
         this.keys = encoder.keys();
-        this.outcomes = outcomes;
-        this.documents = new StoredDocuments(api, indexes, keys);
+        this.outcomes = indexes.outcomes(generation);
+        this.documents = indexes.documents();
         this.conflicts = conflicts;
         this.maxBytes = maxBytes;
         this.nanoTime = nanoTime;

@@ -103,17 +103,8 @@ final class Deletions {
     }
 
     private void send(String lines) throws InterruptedException {
-        if (lines.isEmpty()) {
-            return;
-        }
-        String action = "write to " + index;
-        JsonObject response = api.await(api.startBulk(writeAlias, true, lines.getBytes(UTF_8)))
-                .require(action);
-        for (JsonObject item : response.getJsonArray("items").getValuesAs(JsonObject.class)) {
-            Reply reply = Reply.ofItem(item);
-            if (reply.body().containsKey("error") && !reply.isConflict()) {
-                reply.require(action);
-            }
+        if (!lines.isEmpty()) {
+            api.requireItems(api.startBulk(writeAlias, true, lines.getBytes(UTF_8)), "write to " + index);
         }
     }
 }

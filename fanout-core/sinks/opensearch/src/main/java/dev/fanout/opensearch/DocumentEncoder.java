@@ -22,7 +22,8 @@ import org.jspecify.annotations.Nullable;
 import org.opensearch.client.json.JsonpMapper;
 
 /** Builds an event's document from the user's function and the sink's own fields. */
-final class DocumentEncoder {
+record DocumentEncoder(
+        Function<? super Event, ? extends @Nullable Object> function, JsonpMapper mapper, DocumentKeys keys) {
 
     /** The field that holds the entity, the tombstone flag and the stamp. */
     static final String METADATA = "fanout";
@@ -36,17 +37,6 @@ final class DocumentEncoder {
     private static final Stamp.Path SINK_PATH = METADATA_PATH.field(DocumentKeys.SINK);
     private static final Stamp.Path DELETED_PATH = METADATA_PATH.field("deleted");
 
-    private final Function<? super Event, ? extends @Nullable Object> function;
-    private final JsonpMapper mapper;
-    private final DocumentKeys keys;
-
-    DocumentEncoder(
-            Function<? super Event, ? extends @Nullable Object> function, JsonpMapper mapper, DocumentKeys keys) {
-        this.keys = keys;
-        this.function = event -> function.apply(event.withoutLocalHeaders());
-        this.mapper = mapper;
-    }
-
     /** The document function returned a value that can never be indexed. The message holds no payload. */
     static final class InvalidDocumentException extends FanoutException {
 
@@ -55,10 +45,6 @@ final class DocumentEncoder {
         InvalidDocumentException(String problem) {
             super("the document " + problem + ": correct the document function, then requeue");
         }
-    }
-
-    DocumentKeys keys() {
-        return keys;
     }
 
     EncodedDocument encode(Event event) {

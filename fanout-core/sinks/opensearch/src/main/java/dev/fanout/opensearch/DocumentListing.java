@@ -6,11 +6,9 @@ import static dev.fanout.opensearch.RestApi.objectOf;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.fanout.EntityRef;
-import dev.fanout.opensearch.RestApi.Reply;
 import jakarta.json.JsonArray;
 import jakarta.json.JsonObject;
 import jakarta.json.JsonObjectBuilder;
-import jakarta.json.JsonString;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -76,9 +74,8 @@ record DocumentListing(RestApi api, Indexes indexes, DocumentKeys keys) {
     }
 
     private void removeCustom(int generation, EntityRef entity) throws InterruptedException {
-        StoredDocument stored = new StoredDocuments(api, indexes, keys)
-                .get(generation, List.of(entity), false)
-                .get(entity);
+        StoredDocument stored =
+                indexes.documents().get(generation, List.of(entity), false).get(entity);
         if (stored != null && stored.metadata() != null && !keys.belongsToAnother(entity, stored)) {
             delete(generation, entity, keys.locate(entity).ifUnchanged(stored));
         }
@@ -102,14 +99,7 @@ record DocumentListing(RestApi api, Indexes indexes, DocumentKeys keys) {
         for (JsonObject hit : hits(generation, search(byId, 1_000))) {
             if (isStray(hit)) {
                 // Conditional, because a delivery may have replaced the stray with the entity's document.
-                JsonObjectBuilder target = JSON.createObjectBuilder()
-                        .add("_id", entity.id())
-                        .add("if_seq_no", hit.getJsonNumber("_seq_no"))
-                        .add("if_primary_term", hit.getJsonNumber("_primary_term"));
-                if (hit.get("_routing") instanceof JsonString routing) {
-                    target.add("routing", routing);
-                }
-                delete(generation, entity, target);
+                delete(generation, entity, DocumentAddress.of(hit).ifUnchanged(new StoredDocument(hit)));
             }
         }
     }
@@ -118,15 +108,7 @@ record DocumentListing(RestApi api, Indexes indexes, DocumentKeys keys) {
     private void delete(int generation, EntityRef entity, JsonObjectBuilder target) throws InterruptedException {
         String line = JSON.createObjectBuilder().add("delete", target).build() + "\n";
         String action = "remove " + entity + " from " + indexes.index(generation);
-        JsonObject item = api.await(indexes.startBulk(generation, line.getBytes(UTF_8)))
-                .require(action)
-                .getJsonArray("items")
-                .getJsonObject(0)
-                .getJsonObject("delete");
-        Reply reply = new Reply(item.getInt("status"), item);
-        if (item.containsKey("error") && !reply.isConflict()) {
-            reply.require(action);
-        }
+        api.requireItems(indexes.startBulk(generation, line.getBytes(UTF_8)), action);
     }
 
     private JsonObjectBuilder search(JsonObject query, int size) {

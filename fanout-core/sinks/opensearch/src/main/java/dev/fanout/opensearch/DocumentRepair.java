@@ -18,25 +18,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** Writes an audit's repairs to one generation. Each write fails if a delivery has changed the document since its read. */
-final class DocumentRepair {
-
-    private final RestApi api;
-    private final Indexes indexes;
-    private final int generation;
-    private final DocumentEncoder encoder;
-    private final BulkOutcomes outcomes;
-    private final StoredDocuments documents;
-    private final IndexIdentity identity;
-
-    DocumentRepair(RestApi api, Indexes indexes, int generation, DocumentEncoder encoder, BulkOutcomes outcomes) {
-        this.api = api;
-        this.indexes = indexes;
-        this.generation = generation;
-        this.encoder = encoder;
-        this.outcomes = outcomes;
-        this.documents = new StoredDocuments(api, indexes, encoder.keys());
-        this.identity = new IndexIdentity(api, indexes, generation, encoder.keys());
-    }
+record DocumentRepair(Indexes indexes, int generation, DocumentEncoder encoder) {
 
     /** Returns false if the place has changed. */
     boolean write(Place place, Repair repair) throws InterruptedException {
@@ -93,7 +75,7 @@ final class DocumentRepair {
             return true;
         }
         // A delete that ran after the audit's read found no document to remove.
-        if (documents.deleted(List.of(entity)).getOrDefault(entity, 0L) > place.deletedVersion()) {
+        if (indexes.documents().deleted(List.of(entity)).getOrDefault(entity, 0L) > place.deletedVersion()) {
             succeeded(send(document.deleting(created)));
             return false;
         }
@@ -109,6 +91,7 @@ final class DocumentRepair {
             return true;
         }
         EntityRef entity = place.entity();
+        IndexIdentity identity = new IndexIdentity(indexes, generation);
         identity.exclude(entity == null ? place.address().id() : identity.sampleId(entity));
         JsonObjectBuilder target = place.address().ifUnchanged(stored);
         String line = RestApi.JSON.createObjectBuilder().add("delete", target).build() + "\n";
@@ -116,11 +99,13 @@ final class DocumentRepair {
     }
 
     private @Nullable StoredDocument get(Place place) throws InterruptedException {
-        return documents.getAt(generation, List.of(place.address()), false).get(place.address());
+        return indexes.documents()
+                .getAt(generation, List.of(place.address()), false)
+                .get(place.address());
     }
 
     private Reply send(byte[] lines) throws InterruptedException {
-        Reply reply = api.await(indexes.startBulk(generation, lines));
+        Reply reply = indexes.api.await(indexes.startBulk(generation, lines));
         Reply item =
                 reply.isOk() ? Reply.ofItem(reply.body().getJsonArray("items").getJsonObject(0)) : reply;
         if (BulkOutcomes.isTooLarge(item, lines.length)) {
@@ -136,7 +121,9 @@ final class DocumentRepair {
         if (item.isConflict() || (item.isOk() && !BulkOutcomes.isDropped(item))) {
             return item.isOk();
         }
-        if (!item.isOk() && outcomes.refused(item, false) instanceof Outcome.Failed(OutageException outage)) {
+        if (!item.isOk()
+                && indexes.outcomes(generation).refused(item, false)
+                        instanceof Outcome.Failed(OutageException outage)) {
             throw outage;
         }
         throw new FanoutException(indexes.index(generation) + " refused or dropped the document (" + item.summary()

@@ -6,46 +6,15 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
-/** An event's document, which can be turned into the two lines of a bulk request under several conditions. */
-final class EncodedDocument {
-
-    /** The members {@code _id} and {@code routing} of the action line. */
-    private final String address;
-
-    private final @Nullable String routing;
-    private final long gateVersion;
-    private final boolean tombstone;
-    private final long checksum;
-
-    /** The document line from the field after the stamp. */
-    private final byte[] rest;
-
-    EncodedDocument(
-            String address, @Nullable String routing, long gateVersion, boolean tombstone, long checksum, byte[] rest) {
-        this.address = address;
-        this.routing = routing;
-        this.gateVersion = gateVersion;
-        this.tombstone = tombstone;
-        this.checksum = checksum;
-        this.rest = rest;
-    }
-
-    long gateVersion() {
-        return gateVersion;
-    }
-
-    boolean isTombstone() {
-        return tombstone;
-    }
-
-    @Nullable
-    String routing() {
-        return routing;
-    }
-
-    long checksum() {
-        return checksum;
-    }
+/**
+ * An event's document, which can be turned into the two lines of a bulk request under several conditions.
+ *
+ * @param address the members {@code _id} and {@code routing} of the action line
+ * @param rest the document line from the field after the stamp
+ */
+@SuppressWarnings("ArrayRecordComponent") // Documents are never compared, and a copy would cost time.
+record EncodedDocument(
+        String address, @Nullable String routing, long gateVersion, boolean isTombstone, long checksum, byte[] rest) {
 
     /** Returns a write that succeeds if the stored {@code _version} is below the given one. */
     byte[] ifBelow(long version) {
@@ -82,7 +51,7 @@ final class EncodedDocument {
 
     private byte[] lines(String condition, long documentVersion) {
         // A default pipeline expects the user's fields. It could fail on a tombstone, drop it or add data to it.
-        String pipeline = tombstone ? ",\"pipeline\":\"_none\"" : "";
+        String pipeline = isTombstone ? ",\"pipeline\":\"_none\"" : "";
         String stamp = new Stamp(gateVersion, documentVersion, checksum).format();
         byte[] head = ("{\"index\":{" + address + "," + condition + pipeline + "}}\n{\"" + DocumentEncoder.METADATA
                         + "\":{\"" + Stamp.FIELD + "\":\"" + stamp + "\",")

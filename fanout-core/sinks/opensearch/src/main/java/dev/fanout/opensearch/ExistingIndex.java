@@ -24,17 +24,13 @@ final class ExistingIndex extends Indexes {
 
     private static final Pattern INDEX = Pattern.compile("(?!_|\\.+$)[\\w.@-]{1,255}");
 
-    private final RestApi api;
     private final String target;
-    private final DocumentKeys keys;
     private final Deletions deletions;
     private volatile boolean isAlias;
 
     ExistingIndex(RestApi api, String name, IndexDefinition definition, DocumentKeys keys, String target) {
         super(api, name, definition, keys);
-        this.api = api;
         this.target = target;
-        this.keys = keys;
         this.deletions = new Deletions(api, name, super::records);
     }
 

@@ -8,7 +8,7 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** Keeps a rebuild from adopting or dropping an index of another database, which numbers its generations from 0 too. */
-record GenerationCheck(RestApi api, Indexes indexes, boolean rebuildsOnChange) {
+record GenerationCheck(Indexes indexes, boolean rebuildsOnChange) {
 
     Optional<String> unknownGeneration(@Nullable Child child) throws InterruptedException {
         try {
@@ -39,7 +39,7 @@ record GenerationCheck(RestApi api, Indexes indexes, boolean rebuildsOnChange) {
         boolean repeats = rebuildsOnChange
                 && (old.text(IndexDefinition.CHECKSUM).equals(checksum)
                         || old.list(IndexMeta.APPLIED).contains(checksum));
-        return checksum.isEmpty() || repeats || indexes.mappingCheck().fits(indexes.describe(generation))
+        return checksum.isEmpty() || repeats || indexes.mappingCheck.fits(indexes.describe(generation))
                 ? Optional.empty()
                 : Optional.of(index + " has another mapping or other settings than the application declares");
     }
@@ -51,16 +51,13 @@ record GenerationCheck(RestApi api, Indexes indexes, boolean rebuildsOnChange) {
 
     /** A client that may not read the mapping keeps working. */
     private IndexMeta meta(int generation) throws InterruptedException {
-        RestApi.Reply reply = api.send("GET", "/" + indexes.index(generation), null);
-        return reply.status() == 403
-                ? IndexMeta.NONE
-                : IndexMeta.of(Indexes.description(reply, indexes.index(generation)));
+        return IndexMeta.of(indexes.describeIfAllowed(generation));
     }
 
     private boolean isFromOther(IndexMeta meta) {
         List<String> installations = meta.list(IndexMeta.INSTALLATIONS);
         return installations.isEmpty()
-                ? !List.of("", indexes.creator()).contains(meta.text(IndexMeta.CREATOR))
+                ? !List.of("", indexes.creator).contains(meta.text(IndexMeta.CREATOR))
                 : !installations.getFirst().equals(indexes.installation.get());
     }
 
@@ -68,7 +65,7 @@ record GenerationCheck(RestApi api, Indexes indexes, boolean rebuildsOnChange) {
     private boolean isFromPeer(IndexMeta meta) {
         boolean isFromSibling =
                 !isFromOther(meta) && !List.of("", indexes.child).contains(meta.text(IndexMeta.CHILD));
-        return (isFromSibling || !meta.text(IndexMeta.CREATOR).equals(indexes.creator()))
+        return (isFromSibling || !meta.text(IndexMeta.CREATOR).equals(indexes.creator))
                 && meta.list(IndexMeta.PEERS).contains(indexes.installation.get());
     }
 }

@@ -47,15 +47,15 @@ final class IndexIdentity {
     private final StoredDocuments documents;
     private final DocumentListing listing;
 
-    IndexIdentity(RestApi api, Indexes indexes, int generation, DocumentKeys keys) {
-        this.api = api;
+    IndexIdentity(Indexes indexes, int generation) {
+        this.api = indexes.api;
         this.index = indexes.index(generation);
         Deletions deletions = indexes.deletions();
         this.metaIndex = deletions == null ? index : deletions.index();
         this.generation = generation;
-        this.keys = keys;
-        this.documents = new StoredDocuments(api, indexes, keys);
-        this.listing = new DocumentListing(api, indexes, keys);
+        this.keys = indexes.keys;
+        this.documents = indexes.documents();
+        this.listing = indexes.listing();
     }
 
     /** Returns the text that stands for an entity or a stray in the sample. Tenants and types have no line break. */

@@ -47,7 +47,7 @@ final class IndexOwnership extends ManagedStore {
 
     IndexOwnership(RestApi api, String name, Indexes indexes, boolean rebuildsOnChange, boolean isShared) {
         super("the index '" + name + "'", isShared);
-        this.generations = new GenerationCheck(api, indexes, rebuildsOnChange);
+        this.generations = new GenerationCheck(indexes, rebuildsOnChange);
         this.api = api;
         this.name = name;
         this.indexes = indexes;
@@ -71,15 +71,15 @@ final class IndexOwnership extends ManagedStore {
         indexes.installation = () -> child.database().isEmpty()
                 ? ""
                 : child.database() + " #" + child.installation() + ";" + (isTest() ? child.incarnation() : "");
-        indexes.mappingCheck().bind(child);
+        indexes.mappingCheck.bind(child);
         if (!isTest()) {
-            indexes.setCreator(child.database());
+            indexes.creator = child.database();
         }
     }
 
     @Override
     protected boolean isTest() {
-        return indexes.creator().equals(TEST);
+        return indexes.creator.equals(TEST);
     }
 
     @Override
@@ -121,7 +121,7 @@ final class IndexOwnership extends ManagedStore {
             return false;
         }
         if (replacesAll) {
-            meta = meta.with(IndexMeta.CREATOR, indexes.creator()).without(IndexMeta.WRITERS);
+            meta = meta.with(IndexMeta.CREATOR, indexes.creator).without(IndexMeta.WRITERS);
         }
         meta.with(IndexMeta.OWNERS, owners).store(api, holder());
         return true;
@@ -160,7 +160,7 @@ final class IndexOwnership extends ManagedStore {
     }
 
     private synchronized void claim() throws InterruptedException {
-        String self = indexes.creator();
+        String self = indexes.creator;
         active = self.isEmpty() ? Indexes.NONE : indexes.active();
         if (active == Indexes.NONE) {
             others = List.of();
@@ -256,7 +256,7 @@ final class IndexOwnership extends ManagedStore {
     void addFieldsIf(Predicate<IndexMeta> mayChange) throws InterruptedException {
         try {
             if (indexes.deletions() == null) {
-                indexes.mappingCheck().addFields(mayChange);
+                indexes.mappingCheck.addFields(mayChange);
             }
         } catch (OutageException outage) {
             LOG.warn(
@@ -295,14 +295,14 @@ final class IndexOwnership extends ManagedStore {
             if (isReset
                     && !creator.isEmpty()
                     && (hasTestName() || indexes.createdFirst)
-                    && users.equals(Set.of(indexes.creator()))) {
+                    && users.equals(Set.of(indexes.creator))) {
                 meta.without(IndexMeta.WRITERS)
                         .without(IndexMeta.OWNERS)
                         .with(IndexMeta.CREATOR, TEST)
                         .store(api, holder());
-                indexes.setCreator(TEST);
+                indexes.creator = TEST;
             } else if (users.isEmpty() && (creator.equals(TEST) || isEmpty(Math.max(0, active)))) {
-                indexes.setCreator(TEST);
+                indexes.creator = TEST;
             }
         } catch (OutageException outage) {
             // A test that never searches may run without a server. A reset repeats this.
@@ -348,8 +348,7 @@ final class IndexOwnership extends ManagedStore {
                 && isFromTest
                 && (!recorded.list(IndexMeta.INSTALLATIONS)
                                 .equals(new IndexMeta(indexes.records()).list(IndexMeta.INSTALLATIONS))
-                        || (indexes.deletions() == null
-                                && !indexes.mappingCheck().isApplied(recorded)));
+                        || (indexes.deletions() == null && !indexes.mappingCheck.isApplied(recorded)));
     }
 
     /** Test contexts with different databases can share an index, and each must notice the writes of the others. */
@@ -363,7 +362,7 @@ final class IndexOwnership extends ManagedStore {
 
     @Override
     public Optional<String> beginTest() throws InterruptedException {
-        indexes.setCreator(TEST);
+        indexes.creator = TEST;
         try {
             return testRefusal();
         } catch (OutageException outage) {

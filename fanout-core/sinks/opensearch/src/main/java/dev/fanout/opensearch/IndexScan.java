@@ -82,25 +82,14 @@ record IndexScan(RestApi api, String index, JsonObject query, List<String> field
 
     private List<JsonObject> search(int shard, long after, long to, String order, int size)
             throws InterruptedException {
-        JsonObject search = JSON.createObjectBuilder(Map.of(
-                        "size",
-                        size,
-                        "_source",
-                        false,
-                        "track_total_hits",
-                        false,
-                        "docvalue_fields",
-                        fields,
-                        "sort",
-                        Map.of(SEQUENCE, order),
-                        "query",
-                        Map.of(
-                                "bool",
-                                Map.of(
-                                        "filter",
-                                        List.of(
-                                                query,
-                                                Map.of("range", Map.of(SEQUENCE, Map.of("gt", after, "lte", to))))))))
+        var range = Map.of("range", Map.of(SEQUENCE, Map.of("gt", after, "lte", to)));
+        JsonObject search = JSON.createObjectBuilder()
+                .add("size", size)
+                .add("_source", false)
+                .add("track_total_hits", false)
+                .add("docvalue_fields", JSON.createArrayBuilder(fields))
+                .add("sort", JSON.createObjectBuilder().add(SEQUENCE, order))
+                .add("query", JSON.createObjectBuilder(Map.of("bool", Map.of("filter", List.of(query, range)))))
                 .build();
         Map<String, String> parameters =
                 Map.of("allow_partial_search_results", "false", "preference", "_shards:" + shard);

@@ -36,15 +36,15 @@ sealed class Indexes permits ExistingIndex {
     static final JsonObject WITHOUT_TOMBSTONES = IndexDefinition.parse("filter", """
             {"bool": {"must_not": {"term": {"fanout.deleted": true}}}}""");
 
-    private final RestApi api;
+    final RestApi api;
+    final DocumentKeys keys;
+    final MappingCheck mappingCheck;
     private final String name;
     private final IndexDefinition definition;
-    private final DocumentKeys keys;
     private final Pattern indexName;
-    private final MappingCheck mappingCheck;
 
     /** The database or test that the sink works for. Empty until an engine has bound the sink. */
-    private volatile String creator = "";
+    volatile String creator = "";
 
     /** Supplies this sink's entry in {@link IndexMeta#INSTALLATIONS}, which is empty without a database. */
     volatile Supplier<String> installation = () -> "";
@@ -73,16 +73,16 @@ sealed class Indexes permits ExistingIndex {
         this.mappingCheck = new MappingCheck(api, name, definition);
     }
 
-    String creator() {
-        return creator;
+    StoredDocuments documents() {
+        return new StoredDocuments(api, this, keys);
     }
 
-    void setCreator(String creator) {
-        this.creator = creator;
+    DocumentListing listing() {
+        return new DocumentListing(api, this, keys);
     }
 
-    MappingCheck mappingCheck() {
-        return mappingCheck;
+    BulkOutcomes outcomes(int generation) {
+        return new BulkOutcomes(index(generation), definition);
     }
 
     /** Returns whether the server can create the index that a reset deletes. Changes no existing index. */
@@ -289,7 +289,7 @@ sealed class Indexes permits ExistingIndex {
     }
 
     /** A client that may not read the index's description keeps working. */
-    private JsonObject describeIfAllowed(int generation) throws InterruptedException {
+    JsonObject describeIfAllowed(int generation) throws InterruptedException {
         Reply reply = api.send("GET", "/" + index(generation), null);
         return reply.status() == 403 ? JsonValue.EMPTY_JSON_OBJECT : description(reply, index(generation));
     }

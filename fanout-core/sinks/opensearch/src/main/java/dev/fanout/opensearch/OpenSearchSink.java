@@ -100,11 +100,8 @@ public final class OpenSearchSink implements Projection, Inspectable<Projection>
 
     private final ConflictResolver conflicts = new ConflictResolver();
     private final RestApi api;
-    private final IndexDefinition definition;
     private final Indexes indexes;
     private final DocumentEncoder encoder;
-    private final StoredDocuments documents;
-    private final DocumentListing listing;
     private final int maxBulkBytes;
     private final LongSupplier nanoTime;
     private final Duration drillEvery;
@@ -116,14 +113,11 @@ public final class OpenSearchSink implements Projection, Inspectable<Projection>
 
     private OpenSearchSink(Builder builder, IndexDefinition definition, DocumentEncoder encoder) {
         this.api = new RestApi(builder.client, builder.requestTimeout);
-        this.definition = definition;
         DocumentKeys keys = encoder.keys();
         this.indexes = builder.existingIndex == null
                 ? new Indexes(api, builder.name, definition, keys)
                 : new ExistingIndex(api, builder.name, definition, keys, builder.existingIndex);
         this.encoder = encoder;
-        this.documents = new StoredDocuments(api, indexes, keys);
-        this.listing = new DocumentListing(api, indexes, keys);
         this.maxBulkBytes = builder.maxBulkBytes;
         this.nanoTime = builder.nanoTime;
         this.drillEvery = builder.drillEvery;
@@ -201,7 +195,7 @@ public final class OpenSearchSink implements Projection, Inspectable<Projection>
     /** Reports a mapping or settings that the server refuses, or that the serving index lacks. */
     @Override
     public List<Status.Problem> storeProblems() {
-        return Stream.of(indexes.mappingCheck().problems(), searchProblems)
+        return Stream.of(indexes.mappingCheck.problems(), searchProblems)
                 .flatMap(List::stream)
                 .toList();
     }
@@ -236,7 +230,7 @@ public final class OpenSearchSink implements Projection, Inspectable<Projection>
     private void inspect(int generation) throws InterruptedException {
         ownership.update();
         if (!isSingleGeneration() && !ownership.isStaleInTest()) {
-            indexes.mappingCheck().update(rebuildsOnChange);
+            indexes.mappingCheck.update(rebuildsOnChange);
         }
         DefaultFields.update(api, indexes.index(generation));
         String serving = isSingleGeneration() ? indexes.index(0) : name;
@@ -261,7 +255,7 @@ public final class OpenSearchSink implements Projection, Inspectable<Projection>
 
     @Override
     public Optional<?> read(int generation, EntityRef entity) throws InterruptedException {
-        return documents.read(generation, entity);
+        return indexes.documents().read(generation, entity);
     }
 
     @Override
@@ -272,13 +266,13 @@ public final class OpenSearchSink implements Projection, Inspectable<Projection>
     @Override
     public Map<EntityRef, Long> held(Collection<EntityRef> entities) throws InterruptedException {
         int generation = indexes.serving();
-        return generation == Indexes.NONE ? Map.of() : documents.versions(generation, List.copyOf(entities));
+        return generation == Indexes.NONE ? Map.of() : indexes.documents().versions(generation, List.copyOf(entities));
     }
 
     @Override
     public List<EntityRef> list(@Nullable EntityRef after, int limit) throws InterruptedException {
         int generation = indexes.serving();
-        return generation == Indexes.NONE ? List.of() : listing.list(generation, after, limit);
+        return generation == Indexes.NONE ? List.of() : indexes.listing().list(generation, after, limit);
     }
 
     @Override
@@ -299,14 +293,14 @@ public final class OpenSearchSink implements Projection, Inspectable<Projection>
     @Override
     public void remove(EntityRef entity) throws InterruptedException {
         int generation = indexes.ensureActive();
-        IndexIdentity identity = new IndexIdentity(api, indexes, generation, encoder.keys());
+        IndexIdentity identity = new IndexIdentity(indexes, generation);
         identity.exclude(identity.sampleId(entity));
-        listing.remove(generation, entity);
+        indexes.listing().remove(generation, entity);
     }
 
     @Override
     public AuditedStore generation(int generation) {
-        return audited(generation);
+        return new AuditedIndex(indexes, generation, encoder);
     }
 
     @Override
@@ -351,12 +345,7 @@ public final class OpenSearchSink implements Projection, Inspectable<Projection>
     }
 
     private AuditedIndex serving() throws InterruptedException {
-        return audited(Math.max(0, indexes.serving()));
-    }
-
-    private AuditedIndex audited(int generation) {
-        BulkOutcomes outcomes = new BulkOutcomes(indexes.index(generation), definition);
-        return new AuditedIndex(api, indexes, generation, encoder, outcomes);
+        return new AuditedIndex(indexes, Math.max(0, indexes.serving()), encoder);
     }
 
     /** Writes to one generation. It creates the index at most once, so a deleted index is reported, not hidden. */
@@ -372,9 +361,8 @@ public final class OpenSearchSink implements Projection, Inspectable<Projection>
         Generation(int number, boolean opened) {
             this.number = number;
             this.opened = opened;
-            this.identity = new IndexIdentity(api, indexes, number, encoder.keys());
-            BulkOutcomes outcomes = new BulkOutcomes(indexes.index(number), definition);
-            this.writer = new BulkWriter(api, indexes, number, encoder, outcomes, conflicts, maxBulkBytes, nanoTime);
+            this.identity = new IndexIdentity(indexes, number);
+            this.writer = new BulkWriter(indexes, number, encoder, conflicts, maxBulkBytes, nanoTime);
         }
 
         @Override
@@ -537,7 +525,8 @@ public final class OpenSearchSink implements Projection, Inspectable<Projection>
          * @return this builder
          */
         public Builder document(Function<? super Event, ? extends @Nullable Object> function) {
-            this.document = Objects.requireNonNull(function, "function");
+            Objects.requireNonNull(function, "function");
+            this.document = event -> function.apply(event.withoutLocalHeaders());
             return this;
         }
 

@@ -291,6 +291,16 @@ final class RestApi {
         }
     }
 
+    /** Awaits a bulk request that held no document. Throws if an item has failed, except with a version conflict. */
+    void requireItems(Call bulk, String action) throws InterruptedException {
+        for (JsonObject item : await(bulk).require(action).getJsonArray("items").getValuesAs(JsonObject.class)) {
+            Reply reply = Reply.ofItem(item);
+            if (reply.body().containsKey("error") && !reply.isConflict()) {
+                reply.require(action);
+            }
+        }
+    }
+
     /** Recovers the response that a transport has reported as an exception, or throws if there was no response. */
     private Reply errorReply(Call call, ExecutionException failure) throws InterruptedException {
         for (Throwable cause : CauseChain.of(failure.getCause())) {
