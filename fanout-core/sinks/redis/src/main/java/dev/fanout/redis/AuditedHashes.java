@@ -10,7 +10,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import redis.clients.jedis.UnifiedJedis;
 
 /**
  * Audits the default layout, with one hash per entity.
@@ -46,11 +45,11 @@ final class AuditedHashes extends AuditedEntries {
     private final KeyScan scan;
     private final OwnHashes hashes;
 
-    AuditedHashes(UnifiedJedis jedis, Client client, KeyLayout layout, Duration tombstoneTtl, int maxValueBytes) {
+    AuditedHashes(Client client, KeyLayout layout, Duration tombstoneTtl, int maxValueBytes) {
         super(client, tombstoneTtl, maxValueBytes);
         this.layout = layout;
         this.hashes = new OwnHashes(client, layout);
-        this.scan = new KeyScan(jedis, client, layout.prefix(), "hash");
+        this.scan = new KeyScan(client, layout.prefix(), "hash");
     }
 
     @Override

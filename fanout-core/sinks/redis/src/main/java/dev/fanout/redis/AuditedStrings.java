@@ -2,6 +2,7 @@
 package dev.fanout.redis;
 
 import static dev.fanout.redis.Script.bytes;
+import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.fanout.Audit;
 import dev.fanout.AuditedStore;
@@ -14,7 +15,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
-import redis.clients.jedis.UnifiedJedis;
 
 /**
  * Audits the {@linkplain PlainValues strings at the application's keys}.
@@ -60,27 +60,23 @@ final class AuditedStrings extends AuditedEntries {
 
     private final KeyLayout layout;
     private final PlainValues strings;
-    private final Duration ttl;
     private final @Nullable OwnedKeys owned;
     private final KeyScan versionScan;
     private final KeyScan stringScan;
 
     AuditedStrings(
-            UnifiedJedis jedis,
             Client client,
             KeyLayout layout,
             PlainValues strings,
             @Nullable OwnedKeys owned,
-            Duration ttl,
             Duration tombstoneTtl,
             int maxValueBytes) {
         super(client, tombstoneTtl, maxValueBytes);
         this.layout = layout;
         this.strings = strings;
-        this.ttl = ttl;
         this.owned = owned;
-        this.versionScan = new KeyScan(jedis, client, layout.versionPrefix(), "hash");
-        this.stringScan = new KeyScan(jedis, client, owned == null ? "" : owned.prefix(), "string");
+        this.versionScan = new KeyScan(client, layout.versionPrefix(), "hash");
+        this.stringScan = new KeyScan(client, owned == null ? "" : owned.prefix(), "string");
     }
 
     static boolean isExpired(Entry entry) {
@@ -142,7 +138,7 @@ final class AuditedStrings extends AuditedEntries {
         if (entity == null || !strings.isUsable(id)) {
             return null;
         }
-        String millis = Long.toString(ttl.toMillis());
+        String millis = new String(strings.ttlMillis, UTF_8);
         return REPAIR.call(withRepair(repair, strings.stateKey(id), id, layout.key(entity), owns(id, entity), millis));
     }
 

@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Semaphore;
 import java.util.function.BiFunction;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -34,7 +35,7 @@ final class Client {
     /** The errors of a server that may no longer be the master. */
     private static final List<String> NOT_MASTER = List.of("READONLY", "MASTERDOWN", "NOREPLICAS");
 
-    private final UnifiedJedis jedis;
+    final UnifiedJedis jedis;
     private final @Nullable Object provider;
 
     // Called by reflection, because only the cluster client of Jedis 8 has it.
@@ -132,11 +133,19 @@ final class Client {
     }
 
     List<@Nullable Object> runInterruptibly(List<Script.Call> calls) throws InterruptedException {
-        List<Reply<Object>> replies = pipeline(calls, (pipeline, call) -> call.addTo(pipeline));
-        List<@Nullable Object> results = new ArrayList<>();
-        for (int i = 0; i < calls.size(); i++) {
-            Script.Call call = calls.get(i);
-            results.add(replies.get(i).succeeded() ? replies.get(i).value() : runAlone(call));
+        return pipelineOrRepeat(calls, (pipeline, call) -> call.addTo(pipeline), this::runAlone);
+    }
+
+    /** Sends a {@link #pipeline}, repeats each failed command alone, and returns one result per item. */
+    <I, R> List<@Nullable R> pipelineOrRepeat(
+            List<I> items,
+            BiFunction<AbstractPipeline, I, Response<? extends R>> command,
+            Function<I, @Nullable R> alone)
+            throws InterruptedException {
+        List<Reply<R>> replies = pipeline(items, command);
+        List<@Nullable R> results = new ArrayList<>();
+        for (int i = 0; i < items.size(); i++) {
+            results.add(replies.get(i).succeeded() ? replies.get(i).value() : alone.apply(items.get(i)));
         }
         return results;
     }

@@ -14,7 +14,6 @@ import redis.clients.jedis.CommandArguments;
 import redis.clients.jedis.Connection;
 import redis.clients.jedis.HostAndPort;
 import redis.clients.jedis.Protocol;
-import redis.clients.jedis.UnifiedJedis;
 import redis.clients.jedis.params.ScanParams;
 import redis.clients.jedis.providers.ClusterConnectionProvider;
 import redis.clients.jedis.resps.ScanResult;
@@ -24,28 +23,18 @@ import redis.clients.jedis.resps.ScanResult;
  *
  * <p>On a single server, the position is the cursor of SCAN. A cluster's masters are scanned in the order of their lowest
  * slots, and the position is that slot, the master's address and the cursor.
+ *
+ * @param type the type of the keys; null selects keys of all types
  */
-final class KeyScan {
+record KeyScan(Client client, String prefix, @Nullable String type) {
 
     private static final String START = "0";
 
     /** Bounds the work for one page if few keys match. */
     private static final int SCANS_PER_PAGE = 10;
 
-    private final UnifiedJedis jedis;
-    private final @Nullable ClusterConnectionProvider cluster;
-    private final String pattern;
-    private final @Nullable String type;
-
-    /** A null type selects keys of all types. */
-    KeyScan(UnifiedJedis jedis, Client client, String prefix, @Nullable String type) {
-        this.jedis = jedis;
-        this.cluster = client.cluster();
-        this.pattern = KeyLayout.pattern(prefix);
-        this.type = type;
-    }
-
     Audit.Page<String> page(@Nullable String position, int limit) {
+        ClusterConnectionProvider cluster = client.cluster();
         List<String> keys = new ArrayList<>();
         String next = position;
         int scans = 0;
@@ -57,8 +46,9 @@ final class KeyScan {
 
     private @Nullable String scanServer(@Nullable String position, int count, List<String> keys) {
         String cursor = position != null && position.matches("\\d+") ? position : START;
-        ScanParams params = new ScanParams().match(pattern).count(count);
-        ScanResult<String> result = type == null ? jedis.scan(cursor, params) : jedis.scan(cursor, params, type);
+        ScanParams params = new ScanParams().match(KeyLayout.pattern(prefix)).count(count);
+        ScanResult<String> result =
+                type == null ? client.jedis.scan(cursor, params) : client.jedis.scan(cursor, params, type);
         keys.addAll(result.getResult());
         return result.getCursor().equals(START) ? null : result.getCursor();
     }
@@ -78,6 +68,7 @@ final class KeyScan {
                     "no master of the Redis cluster serves slot " + slot + ": repair the cluster", null);
         }
         // A cursor has no meaning on another server, so the scan of a shard starts again after a failover.
+        String pattern = KeyLayout.pattern(prefix);
         CommandArguments command = new CommandArguments(Protocol.Command.SCAN)
                 .addObjects(master.toString().equals(parts[1]) ? parts[2] : START, "MATCH", pattern, "COUNT", count);
         List<?> reply;

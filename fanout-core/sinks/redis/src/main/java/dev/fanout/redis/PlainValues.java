@@ -109,7 +109,7 @@ final class PlainValues {
     private final Client client;
     private final KeyLayout layout;
     private final Function<? super EntityRef, String> function;
-    private final byte[] ttlMillis;
+    final byte[] ttlMillis;
     private final Script write;
 
     PlainValues(
@@ -168,14 +168,7 @@ final class PlainValues {
         List<@Nullable Object> replies = client.run(entities.stream()
                 .map(entity -> call(HELD, key(entity), layout.key(entity)))
                 .toList());
-        Map<EntityRef, Long> versions = new HashMap<>();
-        for (int i = 0; i < entities.size(); i++) {
-            Long version = RedisSink.parse(text(replies.get(i)));
-            if (version != null) {
-                versions.put(entities.get(i), version);
-            }
-        }
-        return versions;
+        return RedisSink.versions(entities, replies.stream().map(Script::text).toList());
     }
 
     /** Translates scanned hashes to the layout's keys of their entities. */

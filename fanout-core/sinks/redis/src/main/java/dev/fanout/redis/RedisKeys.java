@@ -26,7 +26,6 @@ import redis.clients.jedis.exceptions.JedisDataException;
  */
 public final class RedisKeys implements AuditedStore {
 
-    private final UnifiedJedis jedis;
     private final Client client;
     private final String prefix;
     private final Function<? super EntityRef, String> key;
@@ -40,13 +39,12 @@ public final class RedisKeys implements AuditedStore {
             Function<? super EntityRef, String> key,
             Function<String, @Nullable EntityRef> entity,
             boolean allowsMissing) {
-        this.jedis = Objects.requireNonNull(jedis, "client");
+        this.client = new Client(Objects.requireNonNull(jedis, "client"));
         this.prefix = Objects.requireNonNull(prefix, "prefix");
         this.key = Objects.requireNonNull(key, "key");
         this.entity = Objects.requireNonNull(entity, "entity");
         this.allowsMissing = allowsMissing;
-        this.client = new Client(jedis);
-        this.scan = new KeyScan(jedis, client, prefix, null);
+        this.scan = new KeyScan(client, prefix, null);
     }
 
     /**
@@ -92,7 +90,7 @@ public final class RedisKeys implements AuditedStore {
      * @return a copy for which the audit reports only different and excess entries
      */
     public RedisKeys allowMissing() {
-        return new RedisKeys(jedis, prefix, key, entity, true);
+        return new RedisKeys(client.jedis, prefix, key, entity, true);
     }
 
     @Override
@@ -125,7 +123,7 @@ public final class RedisKeys implements AuditedStore {
         List<Client.Reply<String>> strings = client.pipeline(keys, (pipeline, each) -> pipeline.get(each.id()));
         for (int i = 0; i < keys.size(); i++) {
             String id = keys.get(i).id();
-            Client.Reply<String> reply = repeatIfFailed(strings.get(i), () -> jedis.get(id));
+            Client.Reply<String> reply = repeatIfFailed(strings.get(i), () -> client.jedis.get(id));
             if (!reply.succeeded()) {
                 others.add(id);
             } else if (reply.value() != null) {
@@ -136,8 +134,8 @@ public final class RedisKeys implements AuditedStore {
                 client.pipeline(others, (pipeline, id) -> pipeline.hgetAll(id));
         for (int i = 0; i < others.size(); i++) {
             String id = others.get(i);
-            Map<String, String> fields =
-                    repeatIfFailed(hashes.get(i), () -> jedis.hgetAll(id)).value();
+            Map<String, String> fields = repeatIfFailed(hashes.get(i), () -> client.jedis.hgetAll(id))
+                    .value();
             if (fields != null && !fields.isEmpty()) {
                 entries.add(new Entry(id, json(fields)));
             }

@@ -123,15 +123,8 @@ public final class RedisSink implements Projection, Inventory, AuditedStore {
         this.value = builder.value;
         this.audited = isPlain
                 ? new AuditedStrings(
-                        jedis,
-                        client,
-                        layout,
-                        strings,
-                        builder.ownedKeys,
-                        builder.ttl,
-                        builder.tombstoneTtl,
-                        builder.maxValueBytes)
-                : new AuditedHashes(jedis, client, layout, builder.tombstoneTtl, builder.maxValueBytes);
+                        client, layout, strings, builder.ownedKeys, builder.tombstoneTtl, builder.maxValueBytes)
+                : new AuditedHashes(client, layout, builder.tombstoneTtl, builder.maxValueBytes);
     }
 
     /**
@@ -193,7 +186,10 @@ public final class RedisSink implements Projection, Inventory, AuditedStore {
     @Override
     public void reset() throws InterruptedException {
         // First, because this write fails on a former master, whose keys may be out of date.
-        unlink(markers.keys());
+        client.pipelineOrRepeat(
+                markers.keys(),
+                (pipeline, key) -> pipeline.unlink(key),
+                key -> client.onMaster(() -> jedis.unlink(key)));
         client.scanHashes(layout.pattern(), page -> {
             // Both forms, because the sink may have had other options before.
             hashes.removeWritten(page).stream()
@@ -205,19 +201,6 @@ public final class RedisSink implements Projection, Inventory, AuditedStore {
                                     key.replaceAll("\\p{Cntrl}", "?")));
             strings.removeAll(page);
         });
-    }
-
-    private void unlink(List<String> keys) throws InterruptedException {
-        List<Client.Reply<Long>> replies = client.pipeline(keys, (pipeline, key) -> pipeline.unlink(key));
-        for (int i = 0; i < keys.size(); i++) {
-            if (!replies.get(i).succeeded()) {
-                unlink(keys.get(i));
-            }
-        }
-    }
-
-    private void unlink(String key) {
-        client.onMaster(() -> jedis.unlink(key));
     }
 
     /**
@@ -240,14 +223,19 @@ public final class RedisSink implements Projection, Inventory, AuditedStore {
         if (isPlain) {
             return strings.held(ordered);
         }
-        List<Client.Reply<String>> replies =
-                client.pipeline(ordered, (pipeline, entity) -> pipeline.hget(key(entity), VERSION));
+        return versions(
+                ordered,
+                client.pipelineOrRepeat(
+                        ordered, (pipeline, entity) -> pipeline.hget(key(entity), VERSION), this::readVersion));
+    }
+
+    /** Pairs each entity with the version that was read for it, if that is valid. */
+    static Map<EntityRef, Long> versions(List<EntityRef> entities, List<@Nullable String> read) {
         Map<EntityRef, Long> versions = new HashMap<>();
-        for (int i = 0; i < ordered.size(); i++) {
-            EntityRef entity = ordered.get(i);
-            Long version = parse(replies.get(i).succeeded() ? replies.get(i).value() : readVersion(entity));
+        for (int i = 0; i < entities.size(); i++) {
+            Long version = parse(read.get(i));
             if (version != null) {
-                versions.put(entity, version);
+                versions.put(entities.get(i), version);
             }
         }
         return versions;
@@ -423,11 +411,7 @@ public final class RedisSink implements Projection, Inventory, AuditedStore {
          * @throws IllegalArgumentException if the time is out of range
          */
         public Builder ttl(Duration time) {
-            if (Objects.requireNonNull(time, "time").compareTo(Duration.ofMillis(1)) < 0
-                    || time.compareTo(Duration.ofDays(36_525)) > 0) {
-                throw new IllegalArgumentException("ttl is " + time + ": use 1 millisecond to 100 years");
-            }
-            this.ttl = time;
+            this.ttl = checkExpiry("ttl", Objects.requireNonNull(time, "time"));
             return this;
         }
 
@@ -440,12 +424,15 @@ public final class RedisSink implements Projection, Inventory, AuditedStore {
          * @throws IllegalArgumentException if the time is out of range
          */
         public Builder tombstoneTtl(Duration ttl) {
-            if (Objects.requireNonNull(ttl, "ttl").compareTo(Duration.ofMillis(1)) < 0
-                    || ttl.compareTo(Duration.ofDays(36_525)) > 0) {
-                throw new IllegalArgumentException("tombstoneTtl is " + ttl + ": use 1 millisecond to 100 years");
-            }
-            this.tombstoneTtl = ttl;
+            this.tombstoneTtl = checkExpiry("tombstoneTtl", Objects.requireNonNull(ttl, "ttl"));
             return this;
+        }
+
+        private static Duration checkExpiry(String option, Duration time) {
+            if (time.compareTo(Duration.ofMillis(1)) < 0 || time.compareTo(Duration.ofDays(36_525)) > 0) {
+                throw new IllegalArgumentException(option + " is " + time + ": use 1 millisecond to 100 years");
+            }
+            return time;
         }
 
         /**
