@@ -104,9 +104,7 @@ final class CompactionMonitor {
             grown.remove(topic); // Only a new topic has fewer partitions.
         }
         if (partitions > 1) {
-            watched.add(topic);
-            due.add(topic);
-            wake();
+            checkSoon(topic);
         } else {
             problems.remove(topic);
         }
@@ -115,8 +113,7 @@ final class CompactionMonitor {
     /** Checks the topic even if this process does not write to it. */
     void watch(String topic) {
         if (watched.add(topic)) {
-            due.add(topic);
-            wake();
+            checkSoon(topic);
         }
     }
 
@@ -124,8 +121,7 @@ final class CompactionMonitor {
     void observeType(String topic, String type) {
         Set<String> types = writtenTypes.computeIfAbsent(topic, _ -> ConcurrentHashMap.newKeySet());
         if (types.add(type) && watched.contains(topic)) {
-            due.add(topic);
-            wake();
+            checkSoon(topic);
         }
     }
 
@@ -136,9 +132,7 @@ final class CompactionMonitor {
     /** Records a custom key. If another entity has it too, checks in the background whether the topic is compacted. */
     void observeKey(String topic, byte[] key, EntityRef entity) {
         if (!withSharedKeys.contains(topic) && recentKeys.isShared(topic, key, entity) && withSharedKeys.add(topic)) {
-            watched.add(topic);
-            due.add(topic);
-            wake();
+            checkSoon(topic);
         }
     }
 
@@ -161,7 +155,9 @@ final class CompactionMonitor {
         policies.close();
     }
 
-    private synchronized void wake() {
+    private synchronized void checkSoon(String topic) {
+        watched.add(topic);
+        due.add(topic);
         if (thread == null && !closed) {
             thread = threads.newThread(this::run);
             thread.start();
@@ -194,7 +190,8 @@ final class CompactionMonitor {
             }
             due.remove(topic);
             try {
-                record(topic, check(topic));
+                Problem problem = check(topic);
+                problems.compute(topic, (_, _) -> problem);
             } catch (ExecutionException | RuntimeException e) {
                 if (e.getCause() instanceof UnknownTopicOrPartitionException) {
                     // The next write to a topic of this name starts a new check.
@@ -206,14 +203,6 @@ final class CompactionMonitor {
                     LOG.debug("Cannot check the topic {} for added partitions yet", topic, e);
                 }
             }
-        }
-    }
-
-    private void record(String topic, @Nullable Problem problem) {
-        if (problem == null) {
-            problems.remove(topic);
-        } else {
-            problems.put(topic, problem);
         }
     }
 

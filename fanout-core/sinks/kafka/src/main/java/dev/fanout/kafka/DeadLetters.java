@@ -73,28 +73,22 @@ record DeadLetters(Producer<byte[], byte[]> producer, String group, String topic
                         .replaceFirst("^" + Pattern.quote(cause.getClass().getName()) + "(: )?", "")
                 : trace.lines().findFirst().orElse("");
         Throwable nested = cause.getCause() == null ? cause : cause.getCause();
-        return withHeaders(
-                copy,
-                Map.of(
-                        "original-topic", text(record.topic()),
-                        "original-partition",
-                                ByteBuffer.allocate(Integer.BYTES)
-                                        .putInt(record.partition())
-                                        .array(),
-                        "original-offset", int64(record.offset()),
-                        "original-timestamp", int64(record.timestamp()),
-                        "original-timestamp-type", text(record.timestampType().toString()),
-                        "original-consumer-group", text(group),
-                        "exception-fqcn", text(cause.getClass().getName()),
-                        "exception-cause-fqcn", text(nested.getClass().getName()),
-                        "exception-message", text(message),
-                        "exception-stacktrace", text(trace)));
-    }
-
-    private static ProducerRecord<byte[], byte[]> withHeaders(
-            ProducerRecord<byte[], byte[]> record, Map<String, byte[]> values) {
-        values.forEach((name, value) -> record.headers().remove(PREFIX + name).add(PREFIX + name, value));
-        return record;
+        Map<String, byte[]> values = Map.of(
+                "original-topic", text(record.topic()),
+                "original-partition",
+                        ByteBuffer.allocate(Integer.BYTES)
+                                .putInt(record.partition())
+                                .array(),
+                "original-offset", int64(record.offset()),
+                "original-timestamp", int64(record.timestamp()),
+                "original-timestamp-type", text(record.timestampType().toString()),
+                "original-consumer-group", text(group),
+                "exception-fqcn", text(cause.getClass().getName()),
+                "exception-cause-fqcn", text(nested.getClass().getName()),
+                "exception-message", text(message),
+                "exception-stacktrace", text(trace));
+        values.forEach((name, value) -> headers.remove(PREFIX + name).add(PREFIX + name, value));
+        return copy;
     }
 
     private static byte[] int64(long value) {

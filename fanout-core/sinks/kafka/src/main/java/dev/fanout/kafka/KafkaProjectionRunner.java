@@ -109,7 +109,7 @@ public final class KafkaProjectionRunner implements AutoCloseable {
             // The loop resets offsets itself, because the client would skip deleted records without an error.
             Map<String, Object> withoutReset = new HashMap<>(config);
             boolean resets = "earliest".equals(withoutReset.put(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG, "none"));
-            loop = PollLoop.start(
+            PollLoop created = new PollLoop(
                     () -> new KafkaConsumer<>(withoutReset),
                     new PollLoop.Source(
                             topics,
@@ -119,6 +119,8 @@ public final class KafkaProjectionRunner implements AutoCloseable {
                             millis(ConsumerConfig.MAX_POLL_INTERVAL_MS_CONFIG)),
                     new BrokerMonitor(config, group, topics, brokerTimeout),
                     new PartitionWorker.Context(group, projection, decoder, settings, deadLetters, skipsDebezium));
+            created.start();
+            loop = created;
         } catch (RuntimeException e) {
             if (deadLetters != null) {
                 deadLetters.close();

@@ -94,7 +94,8 @@ final class PollLoop implements ConsumerRebalanceListener {
     private volatile @Nullable String consumerProblem;
     private volatile @Nullable String commitProblem;
 
-    private PollLoop(
+    /** Creates the first consumer on the calling thread, so that invalid properties fail the caller. */
+    PollLoop(
             Supplier<Consumer<byte[], byte[]>> consumers,
             Source source,
             BrokerMonitor monitor,
@@ -108,16 +109,9 @@ final class PollLoop implements ConsumerRebalanceListener {
         thread.setDaemon(false); // A process that only consumes has no other thread to keep it alive.
     }
 
-    /** Creates the first consumer on the calling thread, so that invalid properties fail the caller. */
-    static PollLoop start(
-            Supplier<Consumer<byte[], byte[]>> consumers,
-            Source source,
-            BrokerMonitor monitor,
-            PartitionWorker.Context context) {
-        PollLoop loop = new PollLoop(consumers, source, monitor, context);
+    void start() {
         monitor.start();
-        loop.thread.start();
-        return loop;
+        thread.start();
     }
 
     void stop() {
@@ -143,13 +137,7 @@ final class PollLoop implements ConsumerRebalanceListener {
                     + " delays the rebalance, and that the brokers can create and replicate __consumer_offsets");
         }
         all.addAll(losses.values());
-        List<String> problems = new ArrayList<>();
-        for (String problem : all) {
-            if (problem != null) {
-                problems.add(problem);
-            }
-        }
-        return List.copyOf(problems);
+        return all.stream().filter(Objects::nonNull).toList();
     }
 
     private void run() {

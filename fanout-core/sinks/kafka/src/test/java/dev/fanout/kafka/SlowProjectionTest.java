@@ -186,12 +186,13 @@ class SlowProjectionTest {
             }
         });
         List<String> topics = List.of("assets");
-        loop = PollLoop.start(
+        loop = new PollLoop(
                 () -> client,
                 new PollLoop.Source(topics, true, Duration.ofMinutes(1), sessionTimeout, maxPollInterval),
                 // Without an address, the monitor connects to nothing.
                 new BrokerMonitor(Map.of(), "search", topics, Duration.ofMinutes(1)),
                 new PartitionWorker.Context("search", () -> projection, KafkaRecords::decode, settings, null, false));
+        loop.start();
     }
 
     private static void until(Callable<Boolean> condition) {
