@@ -1,9 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.micrometer;
 
-import dev.fanout.Audits;
 import dev.fanout.Fanout;
-import dev.fanout.Inspector;
 import dev.fanout.Queue;
 import dev.fanout.RateLimits.Limit;
 import dev.fanout.Status;
@@ -18,7 +16,6 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
-import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -39,8 +36,7 @@ final class EngineMeters {
     private final AuditMeters audits;
     private final QueueMeters queues;
     private final RateLimitMeters rates;
-    private final Supplier<List<Limit>> rateLimits;
-    private final Supplier<Inspector> inspector;
+    private final Fanout<?> fanout;
     private final Map<LeaseChange, Counter> leaseChanges;
     private final Map<Integer, LaneMeters> lanes = new ConcurrentHashMap<>();
     private final Map<String, ChildMeters> children = new ConcurrentHashMap<>();
@@ -55,18 +51,12 @@ final class EngineMeters {
     private volatile List<Status.Problem> diagnosed = List.of();
     private volatile Set<String> orderBroken = Set.of();
 
-    EngineMeters(
-            StatusPoller poller,
-            MeterGroup group,
-            Supplier<Inspector> inspector,
-            Supplier<List<Audits.Summary>> summaries,
-            Supplier<List<Limit>> rateLimits) {
-        this.rateLimits = rateLimits;
+    EngineMeters(Fanout<?> fanout, StatusPoller poller, MeterGroup group) {
+        this.fanout = fanout;
         this.rates = new RateLimitMeters(group);
-        this.audits = new AuditMeters(summaries, group);
-        this.tables = new TableMeters(() -> EngineAccess.of(inspector.get()).tableSizes(), group);
+        this.audits = new AuditMeters(() -> fanout.audits().list(), group);
+        this.tables = new TableMeters(() -> EngineAccess.of(fanout.inspect()).tableSizes(), group);
         this.queues = new QueueMeters(group);
-        this.inspector = inspector;
         this.poller = poller;
         this.group = group;
         leaseChanges =
@@ -93,7 +83,7 @@ final class EngineMeters {
         group.gauge("fanout.dead.nodes", "Registered nodes without a heartbeat", () -> diagnosed("dead_node"));
     }
 
-    void start(Fanout<?> fanout) {
+    void start() {
         poller.start(status -> {
             tables.refresh();
             audits.refresh();
@@ -103,10 +93,10 @@ final class EngineMeters {
                     .map(engine -> engine.problems(status, statistics::addAll))
                     .orElseGet(() -> {
                         // A mock has no engine.
-                        statistics.addAll(inspector.get().queues());
-                        return inspector.get().problems(status);
+                        statistics.addAll(fanout.inspect().queues());
+                        return fanout.inspect().problems(status);
                     });
-            update(status, found, statistics, rateLimits.get());
+            update(status, found, statistics, fanout.rateLimits().list());
         });
     }
 

@@ -79,14 +79,9 @@ public final class FanoutMetrics implements AutoCloseable {
                     + " and a CompositeMeterRegistry for several registries");
         }
         var poller = new StatusPoller(() -> EngineAccess.lag(fanout), refreshInterval);
-        meters = new EngineMeters(
-                poller,
-                new MeterGroup(registry, tags, poller::isFresh),
-                fanout::inspect,
-                () -> fanout.audits().list(),
-                () -> fanout.rateLimits().list());
+        meters = new EngineMeters(fanout, poller, new MeterGroup(registry, tags, poller::isFresh));
         listener.recordTo(meters);
-        meters.start(fanout);
+        meters.start();
     }
 
     /** Stops the refresh thread and removes the meters. The metrics can be bound again afterwards. */
