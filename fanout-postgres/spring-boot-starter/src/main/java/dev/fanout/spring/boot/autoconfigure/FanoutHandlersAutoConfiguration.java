@@ -22,6 +22,7 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnSingleCandidate;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
+import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.core.env.Environment;
 import org.springframework.core.io.ResourceLoader;
@@ -89,11 +90,8 @@ public final class FanoutHandlersAutoConfiguration {
     @Bean
     @ConditionalOnSingleCandidate(Fanout.class)
     SubscriberBeans fanoutSubscriberBeans(
-            Fanout<?> fanout,
-            ConfigurableListableBeanFactory factory,
-            Environment environment,
-            HandlerShutdown shutdown) {
-        return new SubscriberBeans(fanout, factory, environment, shutdown);
+            Fanout<?> fanout, ConfigurableApplicationContext context, HandlerShutdown shutdown) {
+        return new SubscriberBeans(fanout, context, shutdown);
     }
 
     @Bean

@@ -13,14 +13,13 @@ import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.ApplicationListener;
 import org.springframework.context.ConfigurableApplicationContext;
-import org.springframework.context.SmartLifecycle;
 import org.springframework.context.event.ContextClosedEvent;
 
 /**
  * Starts and stops deliveries with the application context. The engine stays open until its bean is destroyed, unless the
  * context closes and a projection's call outlasts the shutdown timeout.
  */
-public final class FanoutLifecycle implements SmartLifecycle, ApplicationListener<ContextClosedEvent> {
+public final class FanoutLifecycle extends PhasedLifecycle implements ApplicationListener<ContextClosedEvent> {
 
     /**
      * Below the phases of the web server and of message listeners, so requests in flight still see their events applied. Above
@@ -34,7 +33,6 @@ public final class FanoutLifecycle implements SmartLifecycle, ApplicationListene
     private final FanoutProperties properties;
     private final ConfigurableApplicationContext context;
     private final boolean runByParent;
-    private volatile boolean running;
     private volatile CompletableFuture<?> subscriberCalls = CompletableFuture.completedFuture(null);
 
     /**
@@ -45,6 +43,7 @@ public final class FanoutLifecycle implements SmartLifecycle, ApplicationListene
      * @param context the context that owns the engine
      */
     public FanoutLifecycle(Fanout<?> fanout, FanoutProperties properties, ConfigurableApplicationContext context) {
+        super(PHASE);
         this.fanout = fanout;
         this.properties = properties;
         this.context = context;
@@ -118,15 +117,5 @@ public final class FanoutLifecycle implements SmartLifecycle, ApplicationListene
                 .anyMatch(name -> beans.containsBeanDefinition(name)
                         && !"".equals(beans.getBeanDefinition(name).getDestroyMethodName())
                         && beans.getSingleton(name) == fanout);
-    }
-
-    @Override
-    public boolean isRunning() {
-        return running;
-    }
-
-    @Override
-    public int getPhase() {
-        return PHASE;
     }
 }

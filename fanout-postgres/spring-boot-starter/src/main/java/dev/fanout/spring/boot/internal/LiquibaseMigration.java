@@ -20,13 +20,7 @@ import org.springframework.context.ConfigurableApplicationContext;
  * Migrates fanout's schema before Liquibase's changesets, which run while its bean is initialized. Grants the application's role
  * its privileges after them, so a changeset may create that role. Loaded only if Liquibase is on the class path.
  */
-public final class LiquibaseMigration implements BeanPostProcessor {
-
-    private final ConfigurableApplicationContext context;
-
-    private LiquibaseMigration(ConfigurableApplicationContext context) {
-        this.context = context;
-    }
+public record LiquibaseMigration(ConfigurableApplicationContext context) implements BeanPostProcessor {
 
     /** Returns the interface, so that verifying the caller does not load this class. */
     public static BeanPostProcessor of(ConfigurableApplicationContext context) {

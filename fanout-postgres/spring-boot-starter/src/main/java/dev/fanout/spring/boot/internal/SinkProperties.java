@@ -42,6 +42,18 @@ public record SinkProperties(
                 .anyMatch(name -> RelaxedNames.matches(key, name));
     }
 
+    /** The properties that every sink has. */
+    public interface Sink {
+
+        @Nullable
+        String stream();
+
+        @Nullable
+        String fromHistory();
+
+        String dropBehind();
+    }
+
     /**
      * An index that holds each entity's newest payload.
      *
@@ -69,7 +81,8 @@ public record SinkProperties(
             @DefaultValue("report") String onMappingChange,
             @Nullable String fromHistory,
             @DefaultValue("false") String dropBehind,
-            @DefaultValue("true") String enabled) {}
+            @DefaultValue("true") String enabled)
+            implements Sink {}
 
     /**
      * A topic that receives every event.
@@ -90,5 +103,6 @@ public record SinkProperties(
             @DefaultValue("true") String tombstonePayloads,
             @DefaultValue("false") String fromHistory,
             @DefaultValue("false") String dropBehind,
-            @DefaultValue("true") String enabled) {}
+            @DefaultValue("true") String enabled)
+            implements Sink {}
 }

@@ -19,15 +19,7 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 import org.springframework.util.ClassUtils;
 
 /** The JPA side of a live transaction. JPA and Hibernate are optional, so their classes load only from here. */
-final class JpaTransaction {
-
-    private final EntityManager entityManager;
-    private final JpaDialect dialect;
-
-    private JpaTransaction(EntityManager entityManager, JpaDialect dialect) {
-        this.entityManager = entityManager;
-        this.dialect = dialect;
-    }
+record JpaTransaction(EntityManager entityManager, JpaDialect dialect) {
 
     static boolean supports(TransactionManager manager) {
         return manager instanceof JpaTransactionManager;

@@ -166,11 +166,11 @@ record ConsumerDefinition(
                 .optional("stream", annotation.stream(), ChildSpec::of)
                 .delay(annotation.delay())
                 .maxAttempts(annotation.maxAttempts())
-                .dropBehind(annotation.dropBehind())
+                .flag(annotation.dropBehind(), ChildSpec::dropBehind)
                 .retrySchedule(annotation.retrySchedule())
                 .retryOn(annotation.retryOn())
                 .noRetryOn(annotation.noRetryOn())
-                .backOffByInstance(annotation.backOffByInstance())
+                .flag(annotation.backOffByInstance(), ChildSpec::backOffByInstance)
                 .child();
         if (queue.stream() != null || !annotation.value().isEmpty()) {
             return queue.queue();

@@ -26,8 +26,12 @@ import org.springframework.core.MethodIntrospector;
 import org.springframework.core.ResolvableType;
 import org.springframework.core.annotation.AnnotatedElementUtils;
 
-/** The annotated methods of a class, and the routing of event types to them. Immutable. */
-final class EventRoutes {
+/**
+ * The annotated methods of a class, and the routing of event types to them. Immutable.
+ *
+ * @param byClass the methods whose parameter selects their event types
+ */
+record EventRoutes(List<Route> routes, @Nullable InvocableMethod reset, List<InvocableMethod> byClass) {
 
     private static final String ANY_TYPE = "*";
 
@@ -36,23 +40,11 @@ final class EventRoutes {
                     (Route route) -> route.types().types().isEmpty())
             .thenComparingInt(route -> -route.pattern().length());
 
-    private final List<Route> routes;
-    private final @Nullable InvocableMethod reset;
-
-    /** The methods whose parameter selects their event types. */
-    private final List<InvocableMethod> byClass;
-
-    private record Route(
+    record Route(
             String pattern,
             Filter types,
             InvocableMethod handler,
             @Nullable FallbackMethod fallback) {}
-
-    private EventRoutes(List<Route> routes, @Nullable InvocableMethod reset, List<InvocableMethod> byClass) {
-        this.byClass = byClass;
-        this.routes = routes;
-        this.reset = reset;
-    }
 
     /**
      * Finds and checks the methods of a class.

@@ -2,11 +2,11 @@
 package dev.fanout.spring.boot.internal.handlers;
 
 import dev.fanout.spring.boot.internal.FanoutLifecycle;
+import dev.fanout.spring.boot.internal.PhasedLifecycle;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
-import org.springframework.context.SmartLifecycle;
 
 /**
  * Waits for the running calls of consumers and subscribers. They stop one phase before the engine, and this bean waits one
@@ -15,12 +15,11 @@ import org.springframework.context.SmartLifecycle;
  * <p>This bean interrupts no consumer, because the context may start again, or the engine may belong to a parent. Destroying the
  * engine's bean does that, and gets only the rest of the timeout from {@link FanoutLifecycle}.
  */
-public final class HandlerShutdown implements SmartLifecycle {
+public final class HandlerShutdown extends PhasedLifecycle {
 
     private final Duration timeout;
     private final List<Consumer<Duration>> waits = new ArrayList<>();
     private long begun;
-    private volatile boolean running;
 
     /**
      * Creates the lifecycle.
@@ -28,6 +27,7 @@ public final class HandlerShutdown implements SmartLifecycle {
      * @param timeout how long running calls may take, counted from the first handler's stop
      */
     public HandlerShutdown(Duration timeout) {
+        super(FanoutLifecycle.PHASE - 1);
         this.timeout = timeout;
     }
 
@@ -53,15 +53,5 @@ public final class HandlerShutdown implements SmartLifecycle {
     public void stop() {
         running = false;
         awaitCalls();
-    }
-
-    @Override
-    public boolean isRunning() {
-        return running;
-    }
-
-    @Override
-    public int getPhase() {
-        return FanoutLifecycle.PHASE - 1;
     }
 }

@@ -15,28 +15,19 @@ import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.core.env.PropertyResolver;
 import org.springframework.util.ClassUtils;
 
-/** Refuses the start if handlers have no engine, because Spring Boot creates no {@code DataSource} beside R2DBC. */
-public final class MissingDataSource implements SmartInitializingSingleton {
+/**
+ * Refuses the start if handlers have no engine, because Spring Boot creates no {@code DataSource} beside R2DBC.
+ *
+ * @param factory the application's beans
+ * @param properties resolves placeholders
+ * @param appendOnly whether the handlers are meant to run in other processes
+ */
+public record MissingDataSource(
+        ConfigurableListableBeanFactory factory, PropertyResolver properties, boolean appendOnly)
+        implements SmartInitializingSingleton {
 
     /** The name of the type whose bean turns off Spring Boot's {@code DataSource}. */
     public static final String R2DBC = "io.r2dbc.spi.ConnectionFactory";
-
-    private final ConfigurableListableBeanFactory factory;
-    private final PropertyResolver properties;
-    private final boolean appendOnly;
-
-    /**
-     * Creates the check.
-     *
-     * @param factory the application's beans
-     * @param properties resolves placeholders
-     * @param appendOnly whether the handlers are meant to run in other processes
-     */
-    public MissingDataSource(ConfigurableListableBeanFactory factory, PropertyResolver properties, boolean appendOnly) {
-        this.factory = factory;
-        this.properties = properties;
-        this.appendOnly = appendOnly;
-    }
 
     @Override
     public void afterSingletonsInstantiated() {

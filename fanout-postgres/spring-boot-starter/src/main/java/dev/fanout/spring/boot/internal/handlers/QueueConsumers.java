@@ -15,6 +15,7 @@ import dev.fanout.internal.call.FanoutThread;
 import dev.fanout.internal.runtime.SanitizingLogger;
 import dev.fanout.spring.boot.internal.FanoutLifecycle;
 import dev.fanout.spring.boot.internal.FanoutProperties;
+import dev.fanout.spring.boot.internal.PhasedLifecycle;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -25,30 +26,24 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.springframework.beans.factory.DisposableBean;
 import org.springframework.beans.factory.SmartInitializingSingleton;
-import org.springframework.context.SmartLifecycle;
 
 /** Registers the instances of the annotated queue consumers, and runs the consumers while the application context is running. */
-public final class QueueConsumers implements SmartInitializingSingleton, SmartLifecycle, DisposableBean {
+public final class QueueConsumers extends PhasedLifecycle implements SmartInitializingSingleton, DisposableBean {
 
     private static final SanitizingLogger LOG = SanitizingLogger.of(QueueConsumers.class);
 
     private final Fanout<?> fanout;
-    private final List<ConsumerDefinition> definitions;
-    /** The consumers that run in other processes, because this one only appends. */
-    private final List<ConsumerDefinition> remote;
+    private final HandlerRegistry registry;
 
-    private final List<ProjectionDefinition> projections;
-    private final List<HandlerDefinition> handlers;
-    private final List<ScheduleDefinition> schedules;
+    /** Whether the consumers run in other processes, because this one only appends. */
+    private final boolean appendOnly;
+
     private final List<ScheduleRunner<?>> runners = new ArrayList<>();
-    private final IgnoredTenants ignoredTenants;
     private final HandlerShutdown shutdown;
     private final List<Subscription> subscriptions = new ArrayList<>();
     private final List<Consumer> consumers = new ArrayList<>();
     /** Starts its thread only for a schedule, or if a registration has to be retried. */
     private final ScheduledExecutorService retries;
-
-    private volatile boolean running;
 
     private record Subscription(ConsumerDefinition definition, ConsumerSpec spec) {}
 
@@ -62,13 +57,10 @@ public final class QueueConsumers implements SmartInitializingSingleton, SmartLi
      */
     public QueueConsumers(
             Fanout<?> fanout, HandlerRegistry registry, FanoutProperties properties, HandlerShutdown shutdown) {
+        super(FanoutLifecycle.PHASE + 1);
         this.fanout = fanout;
-        this.definitions = properties.appendOnly() ? List.of() : registry.consumers();
-        this.remote = properties.appendOnly() ? registry.consumers() : List.of();
-        this.projections = properties.appendOnly() ? List.of() : registry.projections();
-        this.handlers = properties.appendOnly() ? List.of() : registry.handlers();
-        this.schedules = properties.appendOnly() ? List.of() : registry.schedules();
-        this.ignoredTenants = registry.ignoredTenants();
+        this.registry = registry;
+        this.appendOnly = properties.appendOnly();
         this.shutdown = shutdown;
         this.retries = Executors.newSingleThreadScheduledExecutor(FanoutThread.factory("fanout-instance-registration"));
     }
@@ -76,20 +68,25 @@ public final class QueueConsumers implements SmartInitializingSingleton, SmartLi
     /** Registers before the relay starts: an instance misses what is published before its first registration. */
     @Override
     public synchronized void afterSingletonsInstantiated() {
+        if (appendOnly) {
+            registry.ignoredTenants().reportTo(fanout);
+            registry.consumers().forEach(this::widen);
+            return;
+        }
         List<BeanErasures> erasures = new ArrayList<>();
-        projections.forEach(projection -> erasures.add(projection.projection().erasures()));
-        handlers.forEach(handler -> erasures.add(handler.erasures()));
-        for (ConsumerDefinition definition : definitions) {
+        registry.projections()
+                .forEach(projection -> erasures.add(projection.projection().erasures()));
+        registry.handlers().forEach(handler -> erasures.add(handler.erasures()));
+        for (ConsumerDefinition definition : registry.consumers()) {
             BeanErasures reporter = definition.erasures();
             erasures.add(reporter);
             subscriptions.add(new Subscription(definition, definition.consumer(fanout, reporter)));
         }
-        schedules.forEach(schedule -> runners.add(new ScheduleRunner<>(fanout, schedule)));
+        registry.schedules().forEach(schedule -> runners.add(new ScheduleRunner<>(fanout, schedule)));
         BeanErasures.start(fanout, erasures);
-        ignoredTenants.reportTo(fanout);
-        remote.forEach(this::widen);
+        registry.ignoredTenants().reportTo(fanout);
         Instant now = Instant.now();
-        for (ConsumerDefinition definition : definitions) {
+        for (ConsumerDefinition definition : registry.consumers()) {
             InstanceSpec instance = definition.instance();
             if (instance != null && !register(definition, instance)) {
                 LOG.info(
@@ -230,16 +227,6 @@ public final class QueueConsumers implements SmartInitializingSingleton, SmartLi
         }
         consumers.clear();
         running = false;
-    }
-
-    @Override
-    public boolean isRunning() {
-        return running;
-    }
-
-    @Override
-    public int getPhase() {
-        return FanoutLifecycle.PHASE + 1;
     }
 
     @Override

@@ -5,57 +5,48 @@ import dev.fanout.Fanout;
 import dev.fanout.Subscription;
 import dev.fanout.spring.boot.FanoutSubscriber;
 import dev.fanout.spring.boot.internal.FanoutLifecycle;
+import dev.fanout.spring.boot.internal.PhasedLifecycle;
+import java.lang.reflect.Method;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.SmartInitializingSingleton;
-import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
-import org.springframework.context.SmartLifecycle;
-import org.springframework.core.env.PropertyResolver;
+import org.springframework.context.ConfigurableApplicationContext;
 
 /** Subscribes the {@link FanoutSubscriber} methods while the application context runs. */
-public final class SubscriberBeans implements SmartInitializingSingleton, SmartLifecycle {
+public final class SubscriberBeans extends PhasedLifecycle implements SmartInitializingSingleton {
 
     private static final Logger LOG = LoggerFactory.getLogger(SubscriberBeans.class);
 
     private final Fanout<?> fanout;
-    private final ConfigurableListableBeanFactory factory;
-    private final PropertyResolver properties;
+    private final ConfigurableApplicationContext context;
     private final HandlerShutdown shutdown;
     private final List<SubscriberMethod> methods = new ArrayList<>();
     private final List<Subscription> subscriptions = new ArrayList<>();
-    private volatile boolean running;
 
     /**
      * Creates the lifecycle.
      *
      * @param fanout the engine
-     * @param factory the application's beans
-     * @param properties resolves placeholders
+     * @param context the application's beans and properties
      * @param shutdown waits for the running calls after a stop
      */
-    public SubscriberBeans(
-            Fanout<?> fanout,
-            ConfigurableListableBeanFactory factory,
-            PropertyResolver properties,
-            HandlerShutdown shutdown) {
+    public SubscriberBeans(Fanout<?> fanout, ConfigurableApplicationContext context, HandlerShutdown shutdown) {
+        super(FanoutLifecycle.PHASE + 1);
         this.fanout = fanout;
-        this.factory = factory;
-        this.properties = properties;
+        this.context = context;
         this.shutdown = shutdown;
     }
 
     @Override
     public synchronized void afterSingletonsInstantiated() {
-        for (DeclaredBean bean : DeclaredBean.all(factory, properties)) {
-            EventRoutes.annotated(bean, FanoutSubscriber.class)
-                    .forEach(method -> methods.add(new SubscriberMethod(
-                            fanout,
-                            bean,
-                            method,
-                            factory.getBean(HandlerRegistry.class).streamOf(bean, method))));
+        for (DeclaredBean bean : DeclaredBean.all(context.getBeanFactory(), context.getEnvironment())) {
+            for (Method method : EventRoutes.annotated(bean, FanoutSubscriber.class)) {
+                String stream = context.getBean(HandlerRegistry.class).streamOf(bean, method);
+                methods.add(new SubscriberMethod(fanout, bean, method, stream));
+            }
         }
     }
 
@@ -90,19 +81,10 @@ public final class SubscriberBeans implements SmartInitializingSingleton, SmartL
             });
         }
         subscriptions.clear();
-        factory.getBeansOfType(FanoutLifecycle.class, false, false)
+        context.getBeanFactory()
+                .getBeansOfType(FanoutLifecycle.class, false, false)
                 .values()
                 .forEach(engine ->
                         engine.deliverDuring(CompletableFuture.allOf(calls.toArray(CompletableFuture<?>[]::new))));
-    }
-
-    @Override
-    public boolean isRunning() {
-        return running;
-    }
-
-    @Override
-    public int getPhase() {
-        return FanoutLifecycle.PHASE + 1;
     }
 }

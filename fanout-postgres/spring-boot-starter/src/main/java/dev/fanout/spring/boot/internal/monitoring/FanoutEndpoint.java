@@ -7,20 +7,13 @@ import org.springframework.boot.actuate.endpoint.OperationResponseBody;
 import org.springframework.boot.actuate.endpoint.annotation.Endpoint;
 import org.springframework.boot.actuate.endpoint.annotation.ReadOperation;
 
-/** The read-only {@code fanout} endpoint of Actuator. */
+/**
+ * The read-only {@code fanout} endpoint of Actuator.
+ *
+ * @param fanout the engine
+ */
 @Endpoint(id = "fanout")
-public final class FanoutEndpoint {
-
-    private final Fanout<?> fanout;
-
-    /**
-     * Creates the endpoint.
-     *
-     * @param fanout the engine
-     */
-    public FanoutEndpoint(Fanout<?> fanout) {
-        this.fanout = fanout;
-    }
+public record FanoutEndpoint(Fanout<?> fanout) {
 
     /**
      * Reads the status.

@@ -3,15 +3,15 @@ package dev.fanout.spring.boot.internal.monitoring;
 
 import dev.fanout.Fanout;
 import dev.fanout.micrometer.FanoutMetrics;
+import dev.fanout.spring.boot.internal.PhasedLifecycle;
 import io.micrometer.core.instrument.MeterRegistry;
 import org.springframework.beans.factory.ObjectProvider;
-import org.springframework.context.SmartLifecycle;
 
 /**
  * Binds the metrics while the context runs. A {@code MeterBinder} would make the registry depend on the engine and its {@code DataSource},
  * and would keep polling in a paused context.
  */
-public final class MetricsLifecycle implements SmartLifecycle {
+public final class MetricsLifecycle extends PhasedLifecycle {
 
     /** Above the pool's lifecycle and below the engine's, so that the first and the last delivery are counted. */
     private static final int PHASE = 1;
@@ -19,8 +19,6 @@ public final class MetricsLifecycle implements SmartLifecycle {
     private final FanoutMetrics metrics;
     private final Fanout<?> fanout;
     private final ObjectProvider<MeterRegistry> registry;
-
-    private volatile boolean running;
 
     /**
      * Creates the lifecycle.
@@ -30,6 +28,7 @@ public final class MetricsLifecycle implements SmartLifecycle {
      * @param registry the only or the primary registry
      */
     public MetricsLifecycle(FanoutMetrics metrics, Fanout<?> fanout, ObjectProvider<MeterRegistry> registry) {
+        super(PHASE);
         this.metrics = metrics;
         this.fanout = fanout;
         this.registry = registry;
@@ -45,15 +44,5 @@ public final class MetricsLifecycle implements SmartLifecycle {
     public void stop() {
         metrics.close();
         running = false;
-    }
-
-    @Override
-    public boolean isRunning() {
-        return running;
-    }
-
-    @Override
-    public int getPhase() {
-        return PHASE;
     }
 }

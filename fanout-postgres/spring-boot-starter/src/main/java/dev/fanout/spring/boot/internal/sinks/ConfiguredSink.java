@@ -37,11 +37,11 @@ public final class ConfiguredSink {
     private ConfiguredSink(
             String module,
             String name,
-            @Nullable String stream,
-            @Nullable String fromHistory,
-            String dropBehind,
+            SinkProperties.Sink values,
             Class<?> type,
             Function<ConfiguredSink, Object> creator) {
+        String stream = values.stream();
+        String fromHistory = values.fromHistory();
         this.key = "fanout." + module + "." + name;
         this.type = type;
         this.creator = creator;
@@ -50,19 +50,13 @@ public final class ConfiguredSink {
             throw new StartRefusedException(key + ".stream is missing; set it to the name of a stream or of documents");
         }
         // Each event replaces its entity's whole document, so an index needs only the newest one.
-        Map<String, Object> attributes = Map.of(
-                "name",
-                name,
-                "stream",
-                stream.strip(),
-                "selfGated",
-                true,
-                "latestOnly",
-                module.equals("opensearch"),
-                "fromHistory",
-                fromHistory != null && isOn(key + ".from-history", fromHistory),
-                "dropBehind",
-                isOn(key + ".drop-behind", dropBehind));
+        Map<String, Object> attributes = Map.ofEntries(
+                Map.entry("name", name),
+                Map.entry("stream", stream.strip()),
+                Map.entry("selfGated", true),
+                Map.entry("latestOnly", module.equals("opensearch")),
+                Map.entry("fromHistory", fromHistory != null && isOn(key + ".from-history", fromHistory)),
+                Map.entry("dropBehind", isOn(key + ".drop-behind", values.dropBehind())));
         this.annotation =
                 MergedAnnotation.of(FanoutProjection.class, attributes).synthesize();
     }
@@ -101,13 +95,7 @@ public final class ConfiguredSink {
             Class<?> type = load(beans, "opensearch", "OpenSearchSink", name, appendOnly);
             if (type != null) {
                 sinks.add(new ConfiguredSink(
-                        "opensearch",
-                        name,
-                        values.stream(),
-                        values.fromHistory(),
-                        values.dropBehind(),
-                        type,
-                        sink -> OpenSearchSinks.create(sink, index, values, host)));
+                        "opensearch", name, values, type, sink -> OpenSearchSinks.create(sink, index, values, host)));
             }
         });
         properties.kafka().forEach((name, values) -> {
@@ -121,9 +109,7 @@ public final class ConfiguredSink {
                 sinks.add(new ConfiguredSink(
                         "kafka",
                         name,
-                        values.stream(),
-                        values.fromHistory(),
-                        values.dropBehind(),
+                        values,
                         type,
                         sink -> KafkaSinks.create(sink, topic, values.source().strip(), tombstonePayloads, host)));
             }
