@@ -97,7 +97,10 @@ public enum Invariant {
      *
      * @since 0.12.0
      */
-    LISTS("a list keeps its handler's bounds, never mixes replays and new events, and its failure blames no event");
+    LISTS("a list keeps its handler's bounds, never mixes replays and new events, and its failure blames no event"),
+    /** Claims ahead keep {@code inFlight} and each entity's order, make no job dead, and repeat at most 100 ms of finished calls. */
+    CLAIMS_AHEAD(
+            "claims ahead keep inFlight and the order, make no job dead, and repeat at most 100 ms of finished calls");
 
     private final String sentence;
 

@@ -6,6 +6,7 @@ import dev.fanout.testkit.simulation.Fault;
 import dev.fanout.testkit.simulation.InstanceFlowPhase;
 import dev.fanout.testkit.simulation.Invariant;
 import dev.fanout.testkit.simulation.OneAttemptLimitPhase;
+import dev.fanout.testkit.simulation.OneClaimAheadPhase;
 import dev.fanout.testkit.simulation.OneFlowPhase;
 import dev.fanout.testkit.simulation.OneJoinPhase;
 import dev.fanout.testkit.simulation.OneListRun;
@@ -490,6 +491,13 @@ enum BrokenEngine {
             "",
             Invariant.LATE_CALLS),
 
+    CLAIM_AHEAD_COUNTS(
+            "a crash counts against the items that were only claimed ahead",
+            "dev.fanout.internal.consumer.ConsumerWorker",
+            "most > itemDispatcher.freeThreads()",
+            "false",
+            Invariant.CLAIMS_AHEAD),
+
     ITEM_WITHOUT_LEASE(
             "a consumer starts an item after the item's lease has expired",
             "dev.fanout.internal.consumer.ItemDispatcher",
@@ -503,7 +511,7 @@ enum BrokenEngine {
     private final String replacement;
     private final @Nullable Use feature;
 
-    /** For a mutant that only slow handlers or lists expose, the invariant that it must break. */
+    /** For a mutant that only slow handlers, lists or claims ahead expose, the invariant that it must break. */
     private final @Nullable Invariant callBound;
 
     /** For a mutant that only a flow phase exposes, the name of the property that it must violate. */
@@ -592,6 +600,7 @@ enum BrokenEngine {
                     PARKED_TYPE_FORGOTTEN -> OneJoinPhase.class;
             case GAINED_SOURCE_IGNORED, PRUNED_TYPES_IGNORED -> OneWideningPhase.class;
             case LIST_BLAMES_FIRST_EVENT, LIST_TOO_LONG -> OneListRun.class;
+            case CLAIM_AHEAD_COUNTS -> OneClaimAheadPhase.class;
             case ATTEMPTS_FORGOTTEN_AT_TAKEOVER -> OneAttemptLimitPhase.class;
             default -> callBound != null ? OneSlowHandlerPhase.class : OneSeed.class;
         };
