@@ -63,6 +63,9 @@ final class WindowReader {
     /** Leaves enough entities in a page to occupy every thread, and to distinguish a poison event from an outage. */
     private static final int MIN_PAGE_PER_THREAD = 64;
 
+    /** Limits the retries that are admitted beyond {@link Dispatcher#retryRoom}, because each call sorts them all. */
+    private static final int MAX_RETRIED_TENANTS = 256;
+
     /** A delayed child reads the database clock at least this often. */
     private static final Duration LONGEST_SLEEP = Duration.ofSeconds(30);
 
@@ -225,20 +228,24 @@ final class WindowReader {
         }
     }
 
+    /** Beside a failing tenant, whose due retries can fill the room for hours, every tenant gets room for one. */
     private boolean readRetries(long position) {
         int room = retryTracker.size() == 0 ? 0 : dispatcher.retryRoom() - window.retriesFromLog();
-        if (room <= 0) {
+        int tenants = retryTracker.size() > 0 && passesFailingTenant() ? MAX_RETRIED_TENANTS : 0;
+        if (room + tenants <= 0) {
             return false;
         }
         retryTracker.dropBefore(position);
         boolean advanced = false;
         List<Long> due = retryTracker.due(partition.now()).stream()
                 .filter(this::awaitsRetry)
-                .limit(room)
+                .limit(tenants > 0 ? Long.MAX_VALUE : room)
                 .toList();
         for (long entity : due) {
             Range range = skipped.of(entity);
-            if (range != null && (window.retriesFromLog() == 0 || window.retryLoad() < HALF_FULL)) {
+            boolean fits = range != null && (room > 0 || (room + tenants > 0 && !window.hasRetries(range.tenant())));
+            if (range != null && fits && (window.retriesFromLog() == 0 || window.retryLoad() < HALF_FULL)) {
+                room--;
                 // A latest-only child must get the newest event.
                 long last = window.isLatestOnly() ? range.last() : range.first();
                 advanced |= readAgain(List.of(range), last, Mode.RETRY);

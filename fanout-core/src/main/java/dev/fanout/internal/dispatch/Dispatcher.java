@@ -49,6 +49,9 @@ public final class Dispatcher {
     /** The last tenant's events get a call of their own from this number on, so that the others need not wait for them. */
     private static final int MIN_TRAILING_RUN = 64;
 
+    /** So many retries may pass those of a failing tenant between two successes. In an outage, each is a further call. */
+    private static final int MAX_PASSING_RETRIES = 16;
+
     /**
      * How the child is called.
      *
@@ -86,6 +89,8 @@ public final class Dispatcher {
     private boolean parkedFirst;
     private boolean sampledLast;
     private int samples;
+    private int passingRetries;
+    private @Nullable String retriedTenant;
     private volatile boolean poolLimited;
 
     /** The tenant that was left out of the last call, and gets the next. */
@@ -168,9 +173,10 @@ public final class Dispatcher {
         long successes = retryTracker.health().successes();
         if (successes != seenSuccesses) {
             seenSuccesses = successes;
+            passingRetries = 0;
             budget.targetSucceeded();
         }
-        if (window.retries.stream().anyMatch(EntityQueue::isRequested)) {
+        if (window.retries.stream().anyMatch(EntityQueue::isRequested) || passingRetry() != null) {
             budget.skipRetryPause();
         }
         budget.setOtherTenantWaits(nextBesideFailing() != null);
@@ -183,6 +189,17 @@ public final class Dispatcher {
     private @Nullable EntityQueue nextBesideFailing() {
         EntityQueue next = window.ready.nextBesideFailing();
         return next == null || isInLogOrder() || held != Hold.NONE ? null : next;
+    }
+
+    /** Returns a retry that waits for neither the retries of a failing tenant nor their back-off, or null. */
+    private @Nullable EntityQueue passingRetry() {
+        if (passingRetries >= MAX_PASSING_RETRIES || !window.ready.hasFailing() || isInLogOrder()) {
+            return null;
+        }
+        return window.retries.stream()
+                .filter(entity -> !window.ready.isFailing(entity.tenant) && isInOrder(entity))
+                .findFirst()
+                .orElse(null);
     }
 
     private boolean hasFirstAttempt() {
@@ -222,13 +239,20 @@ public final class Dispatcher {
                 || (retryTracker.holdsTenants() && window.typesAccepted().mixDefaultTenant());
     }
 
-    /** Parked entities take turns with the others, which hold the cursor back. */
+    /** Parked entities take turns with the others, which hold the cursor back. Beside a failing tenant, tenants do too. */
     private void takeRetries(Call call, int limit, int entities) {
         parkedFirst = !parkedFirst;
         List<EntityQueue> ready = new ArrayList<>(window.retries);
         ready.removeIf(entity -> !isInOrder(entity));
         ready.sort(Comparator.comparing((EntityQueue entity) -> (entity.redeliveredVersion > 0) != parkedFirst)
-                .thenComparing(entity -> !entity.isRequested()));
+                .thenComparing(entity -> !entity.isRequested())
+                .thenComparing(entity -> entity.tenant.equals(retriedTenant)));
+        EntityQueue passing = passingRetry();
+        if (passing != null) {
+            passingRetries++;
+            ready.removeIf(entity -> !entity.tenant.equals(passing.tenant));
+        }
+        retriedTenant = window.ready.hasFailing() && !isInLogOrder() ? ready.getFirst().tenant : null;
         for (EntityQueue entity : ready) {
             boolean fits = call.entities.isEmpty()
                     || !target.oneTenant()
@@ -367,6 +391,7 @@ public final class Dispatcher {
             if (succeeded) {
                 budget.targetSucceeded();
                 seenSuccesses = retryTracker.health().successes();
+                passingRetries = 0;
             }
             evidence = failure == null && succeeded ? Evidence.SUCCESS : evidence;
             boolean othersWait = window.ready.entities() > 0 || call.entities.size() > 1;

@@ -21,8 +21,8 @@ import org.jspecify.annotations.Nullable;
  * second turn. Not thread-safe.
  *
  * <p>A tenant is <em>failing</em> from its second failed first attempt in a row until one of its events succeeds. That only
- * lets the other tenants pass its backlog and keep the size of their calls, and has no effect on what is parked. It does
- * not apply to retries, to a rebuild's reads, or to a partition that is held or taken in log order.
+ * lets the other tenants pass its backlog and its retries, and keep the size of their calls. It has no effect on what is parked,
+ * and does not apply to a rebuild's reads, or to a partition that is held or taken in log order.
  */
 final class ReadyQueue {
 

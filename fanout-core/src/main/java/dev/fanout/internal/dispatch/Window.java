@@ -525,6 +525,18 @@ public final class Window {
         return entity == null ? 0 : entity.unsettled;
     }
 
+    /** Returns an entity's first event that waits for a call. */
+    public synchronized Optional<LogRecord> next(long entityNo) {
+        EntityQueue entity = entities.get(entityNo);
+        return Optional.ofNullable(entity == null ? null : entity.waiting.peek())
+                .map(Slot::record);
+    }
+
+    public synchronized int unsaved(long entityNo) {
+        EntityQueue entity = entities.get(entityNo);
+        return entity == null ? 0 : entity.unsaved;
+    }
+
     /** Returns how many more first attempts fit into a number of batches. */
     public synchronized double freeRecords(double batches) {
         return batches * memoryBudget.maxBatchRecords() - (unsettled - retryRecords);
@@ -536,6 +548,10 @@ public final class Window {
 
     public synchronized int firstAttempts(String tenant) {
         return ready.events(tenant) - retriesByTenant.getOrDefault(tenant, 0);
+    }
+
+    public synchronized boolean hasRetries(String tenant) {
+        return retriesByTenant.containsKey(tenant);
     }
 
     /** Returns whether a tenant's last first attempts have failed, and none of its events has succeeded since. */

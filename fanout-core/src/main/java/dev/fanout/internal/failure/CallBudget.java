@@ -211,7 +211,7 @@ public final class CallBudget {
         breaker(turn).failures = 0;
     }
 
-    /** Lets the next retry start without a pause, because an operator has requested it. */
+    /** Lets the next retry start without a pause, because an operator has requested it or it passes a failing tenant. */
     public void skipRetryPause() {
         retries.paused = false;
     }

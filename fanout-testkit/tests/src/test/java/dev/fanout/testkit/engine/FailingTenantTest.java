@@ -53,6 +53,7 @@ class FailingTenantTest extends VirtualScene {
     private final Map<EntityRef, Duration> waits = new HashMap<>();
     private final Set<EntityRef> applied = new HashSet<>();
     private Predicate<String> fails = tenant -> tenant.startsWith("broken");
+    private Predicate<EntityRef> failsOnce = _ -> false;
     private final Set<MemoryTransaction> transactions = new HashSet<>();
     private final Set<MemoryTransaction> healthyTransactions = new HashSet<>();
     private Duration timePerTransaction = Duration.ZERO;
@@ -93,6 +94,35 @@ class FailingTenantTest extends VirtualScene {
             assertThat(waits.values())
                     .hasSize(2)
                     .allSatisfy(wait -> assertThat(wait).isLessThan(SECOND));
+        }
+    }
+
+    @ParameterizedTest(name = "{0}, {1} tenants with {2} events, {3} failures of the healthy one")
+    @CsvSource({
+        "PLAIN, 1, 5, 1, 3",
+        "PLAIN, 1, 100, 1, 3",
+        "PLAIN, 1, 1000, 1, 3",
+        "PLAIN, 30, 30, 1, 3",
+        "CONCURRENT, 1, 1000, 1, 3",
+        "TRANSACTIONAL, 1, 1000, 1, 3",
+        // Two failures in a row make it a failing tenant too, so it only takes turns with the other.
+        "PLAIN, 1, 1000, 2, 25"
+    })
+    void a_healthy_tenants_retry_passes_those_of_failing_tenants(
+            Handler handler, int tenants, int events, int failures, int seconds) {
+        try (Fanout<MemoryTransaction> fanout = start(handler, Thrower.HANDLER)) {
+            for (int tenant = 0; tenant < tenants; tenant++) {
+                append(fanout, "broken-" + tenant, 0, events, events);
+            }
+            time.pass(MINUTE.multipliedBy(10));
+            Set<EntityRef> failed = new HashSet<>();
+            failsOnce = failed::add;
+            append(fanout, "healthy-0", 0, failures, failures);
+            time.passUntil(() -> failed.size() == failures, HOUR);
+
+            Duration wait = time.passUntil(() -> waits.size() == failures, HOUR);
+
+            assertThat(wait).isLessThan(SECOND.multipliedBy(seconds));
         }
     }
 
@@ -239,6 +269,9 @@ class FailingTenantTest extends VirtualScene {
 
     private Outcome apply(Event event) {
         check(event.entity().tenant());
+        if (failsOnce.test(event.entity())) {
+            throw new IllegalStateException("try again");
+        }
         applied.add(event.entity());
         failedBeforeLastSuccess = failedCalls;
         Long appended = appendedAt.get(event.entity());
