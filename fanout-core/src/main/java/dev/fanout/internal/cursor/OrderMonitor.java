@@ -26,6 +26,7 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.SequencedMap;
 import java.util.Set;
 import java.util.function.LongSupplier;
@@ -68,8 +69,8 @@ public final class OrderMonitor {
 
     private final Set<EntityRef> reported = new HashSet<>();
 
-    /** The entities whose requeued events the last call has applied. Further events may be parked behind those. */
-    private final Set<Long> resumed = new HashSet<>();
+    /** The requeued versions that the last call has applied, by entity. Further events may be parked behind those. */
+    private final Map<Long, Long> resumed = new HashMap<>();
 
     private boolean endsStoredWarning;
     private long reportedAt;
@@ -131,12 +132,11 @@ public final class OrderMonitor {
             partition
                     .storage()
                     .parked()
-                    .withoutEvents(attachment, List.copyOf(resumed))
+                    .withoutEvents(attachment, List.copyOf(resumed.keySet()))
                     .forEach(resumed::remove);
         }
-        for (long entity : resumed) {
-            partition.storage().parked().events(attachment, entity, 1, 1).forEach(next -> failed(next, true));
-        }
+        resumed.forEach((entity, version) ->
+                window.next(entity).or(() -> nextParked(entity, version)).ifPresent(next -> failed(next, true)));
         resumed.clear();
         if (!ordered || (behind.isEmpty() && call.keepsOrder() && warning == null)) {
             return;
@@ -169,6 +169,14 @@ public final class OrderMonitor {
             warning = problem(
                     attachment, name(first.event()) + " was requeued during a rebuild, which keeps no place for it");
         }
+    }
+
+    /** With a transaction per event, the applied events stay parked until the next checkpoint. */
+    private Optional<LogRecord> nextParked(long entity, long applied) {
+        int limit = window.unsaved(entity) + 1;
+        return partition.storage().parked().events(attachment, entity, limit, Long.MAX_VALUE).stream()
+                .filter(record -> record.event().version() > applied)
+                .findFirst();
     }
 
     /** Returns whether failed entities MUST NOT share a call, in which one would seem to pass another of a different type. */
@@ -215,8 +223,10 @@ public final class OrderMonitor {
             reportedAt = reported.isEmpty() ? partition.now() : reportedAt;
             reported.addAll(passed);
             for (Slot slot : call.slots().subList(0, result.acknowledged())) {
-                if (behind.remove(slot.record().event().entity()) != null && slot.isRedelivery()) {
-                    resumed.add(slot.record().entityNo());
+                long entity = slot.record().entityNo();
+                if ((behind.remove(slot.record().event().entity()) != null && slot.isRedelivery())
+                        || resumed.containsKey(entity)) {
+                    resumed.put(entity, slot.version());
                 }
             }
         }

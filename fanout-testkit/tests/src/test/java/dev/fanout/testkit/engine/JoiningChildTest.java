@@ -410,6 +410,31 @@ class JoiningChildTest extends VirtualScene {
         assertThat(warnings()).isEmpty();
     }
 
+    @ParameterizedTest
+    @CsvSource({"p1 o1 p2 o2, 0", "p1 p1 p1 o1 p2, 0", "p1 p1 p1 p1 p1 p1 p1 p1 p1 o1, 1"})
+    void a_requeue_with_a_transaction_per_event_warns_only_if_an_event_passes(String ids, int warnings) {
+        // maxAttempts refuses a projection that has generations.
+        Values values = new Values(0);
+        fanout = Fanout.builder(connect()).stream("sales", stream -> stream.entities("product", "order"))
+                .child(
+                        CHILD,
+                        child -> child.of("sales")
+                                .transactional((event, tx) -> values.apply(event, tx))
+                                .maxAttempts(1))
+                .build();
+        fanout.start();
+        time.pass(SECOND.multipliedBy(5));
+        failure = _ -> new IllegalStateException("refused");
+        send(ids.split(" ", -1));
+        time.pass(MINUTE);
+        assertThat(seen()).isEmpty();
+
+        recover();
+
+        assertThat(String.join(" ", seen()).equals(ids)).as("%s", seen()).isEqualTo(warnings == 0);
+        assertThat(warnings()).hasSize(warnings);
+    }
+
     private void start(UnaryOperator<ChildSpec<MemoryTransaction>> options) {
         fanout = Fanout.builder(connect()).stream("sales", stream -> stream.entities("product", "order"))
                 .child(CHILD, child -> options.apply(child.of("sales").transactional(new Values(0))))
