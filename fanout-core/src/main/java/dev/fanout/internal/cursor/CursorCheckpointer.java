@@ -72,6 +72,8 @@ final class CursorCheckpointer {
     private @Nullable BackgroundWrite background;
     private long seenSettled;
     private long urgentFrom;
+    private long readAt;
+    private long acknowledgedAtDelay;
     private volatile boolean hurried;
     private boolean abandoned;
 
@@ -106,9 +108,7 @@ final class CursorCheckpointer {
         long now = partition.now();
         urgentFrom = window.isUrgent() ? urgentFrom : now;
         boolean mayDefer = joinBackground() && timing != Timing.NOW && defersCheckpoints();
-        long quietDelay = Math.min(MAX_QUIET_DELAY, scheduler.interval().toNanos());
-        long delay = hurried ? MAX_URGENT_DELAY : Math.max(MAX_URGENT_DELAY, quietDelay);
-        boolean awaitsNextCall = mayDefer && timing == Timing.DEFERRED && now - urgentFrom < delay;
+        boolean awaitsNextCall = mayDefer && timing == Timing.DEFERRED && now - urgentFrom < delay();
         if (!window.needsCheckpoint() || (awaitsNextCall && delaysParking() && partition.mayCall())) {
             return;
         }
@@ -124,6 +124,18 @@ final class CursorCheckpointer {
         }
     }
 
+    private long delay() {
+        long quietDelay = Math.min(MAX_QUIET_DELAY, scheduler.interval().toNanos());
+        return hurried ? MAX_URGENT_DELAY : Math.max(MAX_URGENT_DELAY, quietDelay);
+    }
+
+    /** Returns whether the worker may make another call before it reads. Only progress allows that, so that it cannot spin. */
+    boolean mayDelayReading() {
+        boolean progressed = acknowledgedAtDelay != window.acknowledgedCount();
+        acknowledgedAtDelay = window.acknowledgedCount();
+        return progressed && partition.now() - readAt < delay() && !log.source().needsVerification();
+    }
+
     /** Records that a call has failed, or that the worker has something to read. Thread-safe. */
     void hurry() {
         hurried = true;
@@ -132,6 +144,7 @@ final class CursorCheckpointer {
     /** Ends the effect of {@link #hurry}. MUST precede the reads, or a signal that arrives during them would be lost. */
     void beginReading() {
         hurried = false;
+        readAt = partition.now();
     }
 
     private boolean defersCheckpoints() {

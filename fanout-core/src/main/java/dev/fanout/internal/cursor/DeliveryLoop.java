@@ -73,6 +73,11 @@ record DeliveryLoop(
                 // The stored gates are out of date until the next checkpoint.
                 return NextStep.NOW;
             }
+            // A join's requeued entities have a call each, but are released together. The reader MUST wait too: it
+            // would park the new events of an entity that is not released yet, and other entities would pass them.
+            if (failures.order().needsSeparateCalls() && redelivery.isDraining() && checkpointer.mayDelayReading()) {
+                return NextStep.NOW;
+            }
             checkpointer.beginReading();
             if (redelivery.hasWork()) {
                 redelivery.load();
