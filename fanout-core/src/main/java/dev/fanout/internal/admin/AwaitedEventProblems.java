@@ -28,8 +28,7 @@ final class AwaitedEventProblems {
         if (parked.waiting() > 0) {
             all.add(problem(
                     child.declared(),
-                    child.child() + " has parked the events of "
-                            + (parked.waiting() == 1 ? "1 entity" : parked.waiting() + " entities")));
+                    child.child() + " has parked the events of " + ParkedProblemFinder.entities(parked.waiting())));
         }
         return all;
     }

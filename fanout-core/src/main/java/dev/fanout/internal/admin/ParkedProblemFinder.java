@@ -12,11 +12,11 @@ import dev.fanout.internal.problem.ProblemKind;
 import dev.fanout.internal.store.AttemptLimit;
 import dev.fanout.internal.store.Layout.Attachment;
 import dev.fanout.internal.store.Leases.Survey;
+import dev.fanout.internal.store.Parked;
 import dev.fanout.internal.store.Parked.Waiting;
 import dev.fanout.internal.store.Storage;
 import dev.fanout.internal.topology.StrictOrderValidator;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -95,12 +95,10 @@ final class ParkedProblemFinder {
             remedy = "Restore what the handler depends on, or deploy a fix."
                     + (limit == null ? " The retries are automatic for three days, so no requeue is needed." : "");
         } else if (retried != null) {
-            summary += String.format(
-                    Locale.ROOT,
-                    ", and %,d of %,d entities %s an operator",
-                    retried.others(),
-                    retried.automatic() + retried.others(),
-                    retried.others() == 1 ? "needs" : "need");
+            String others = Math.max(retried.automatic(), retried.others()) < Parked.MAX_COUNTED
+                    ? retried.others() + " of " + (retried.automatic() + retried.others()) + " entities"
+                    : entities(retried.others());
+            summary += ", and " + others + (retried.others() == 1 ? " needs" : " need") + " an operator";
             // The oldest entity may be one that is retried.
             cause = statusLine(Objects.requireNonNullElse(retried.otherCause(), cause));
             remedy += " The other entities are retried automatically.";
@@ -115,6 +113,11 @@ final class ParkedProblemFinder {
                     + " counts only after undecidedFor.";
         }
         return Optional.of(ProblemKind.PARKED_EVENTS.problem(needsOperator, name, summary, cause, remedy));
+    }
+
+    /** Describes a count that ends at {@link Parked#MAX_COUNTED}. */
+    static String entities(long count) {
+        return count == 1 ? "1 entity" : (count < Parked.MAX_COUNTED ? "" : "at least ") + count + " entities";
     }
 
     /**

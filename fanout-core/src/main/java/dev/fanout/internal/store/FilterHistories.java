@@ -68,7 +68,7 @@ public interface FilterHistories {
     /** Forgets the awaited filters and types of a child, and those of its instances if it is a queue. */
     void forgetAwaited(String child);
 
-    /** Counts a child's parked entities. */
+    /** Counts a child's parked entities, each kind up to {@link Parked#MAX_COUNTED}. */
     Rejections rejections(Attachment attachment);
 
     /** Requests a requeue of the entities that were rejected by a filter with another fingerprint. Pending requests stay. */

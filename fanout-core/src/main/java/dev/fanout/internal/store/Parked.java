@@ -17,6 +17,9 @@ import org.jspecify.annotations.Nullable;
  */
 public interface Parked {
 
+    /** Where the counts for a status end, so that their cost does not grow with the number of parked entities. */
+    int MAX_COUNTED = 100;
+
     /** The action that an operator requests. */
     enum Action {
         /** Redeliver the parked events in order. */
@@ -177,7 +180,7 @@ public interface Parked {
     int retryParked(Attachment attachment, List<Duration> schedule, int limit);
 
     /**
-     * The parked entities of an attachment.
+     * The parked entities of an attachment. Each count ends at {@link #MAX_COUNTED}.
      *
      * @param automatic those that wait for an automatic retry; at least 1
      * @param others those that do not

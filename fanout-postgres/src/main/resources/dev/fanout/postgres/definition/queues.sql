@@ -350,12 +350,15 @@ begin
     end if;
 
     -- 3. In a FIFO instance, move items behind a held item of their entity, so that later claims need not skip them.
+    -- A round reads further the more the last one has moved, or step 4 would probe a long run of them again in many claims.
+    v_count := 0;
     for round in 1 .. 10 loop
         exit when v_line.policy <> 'FIFO'
                or not (v_holds or exists (select from ${schema}.queue_held h where h.instance = p_instance and h.state <> 'DEAD'));
         with line as materialized (
             select q.no, q.entity_no
-              from ${schema}.next_items(p_instance, 'FIFO', v_flight.floor, 0, pg_catalog.cardinality(v_flight.items) + 4 * v_room + 100) q
+              from ${schema}.next_items(p_instance, 'FIFO', v_flight.floor, 0,
+                                        pg_catalog.cardinality(v_flight.items) + 4 * v_room + least(100 + 2 * v_count, 2000)) q
              where q.no not in (select unnest(v_flight.items))
         ), sample as materialized (
             -- If these are all, they spare the probes for the other entities.

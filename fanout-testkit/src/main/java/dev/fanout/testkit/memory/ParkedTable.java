@@ -16,6 +16,7 @@ import dev.fanout.internal.store.EventOutcome;
 import dev.fanout.internal.store.FilterHistories.Rejections;
 import dev.fanout.internal.store.Layout;
 import dev.fanout.internal.store.Leases;
+import dev.fanout.internal.store.Parked;
 import dev.fanout.internal.store.Parked.Action;
 import dev.fanout.internal.store.Parked.Position;
 import dev.fanout.internal.store.Parked.Request;
@@ -500,9 +501,13 @@ final class ParkedTable {
     private static Waiting add(Waiting a, Waiting b) {
         return new Waiting(
                 a.attachment(),
-                a.automatic() + b.automatic(),
-                a.others() + b.others(),
+                counted(a.automatic() + b.automatic()),
+                counted(a.others() + b.others()),
                 a.others() > 0 ? a.otherCause() : b.otherCause());
+    }
+
+    private static long counted(long entities) {
+        return Math.min(entities, Parked.MAX_COUNTED);
     }
 
     private boolean awaitsFallback(ParkedRow row) {
@@ -591,7 +596,9 @@ final class ParkedTable {
         long waiting =
                 rejected.stream().filter(row -> row.requestCount() == null).count();
         return new Rejections(
-                waiting, rejected.size() - waiting, rows(attachment).count() - rejected.size());
+                counted(waiting),
+                counted(rejected.size() - waiting),
+                counted(rows(attachment).count() - rejected.size()));
     }
 
     void requeueRejected(Layout.Attachment attachment, String except) {

@@ -229,8 +229,10 @@ public record PostgresParked(StoreContext storeContext) implements Parked {
 
     @Override
     public List<Waiting> waiting(int retries, Duration staleAfter) {
-        return storeContext.call("counting entities that wait for a retry", "cursor/count-waiting", call -> {
-            call.set("retries", retries).set("stale_micros", EventRowMapper.micros(staleAfter));
+        return storeContext.callByIndex("counting entities that wait for a retry", "cursor/count-waiting", call -> {
+            call.set("limit", MAX_COUNTED)
+                    .set("retries", retries)
+                    .set("stale_micros", EventRowMapper.micros(staleAfter));
             return call.query(row -> new Waiting(row.getInt(1), row.getLong(2), row.getLong(3), row.getString(4)));
         });
     }

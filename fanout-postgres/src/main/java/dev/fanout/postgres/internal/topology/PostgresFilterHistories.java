@@ -6,6 +6,7 @@ import dev.fanout.InstanceSpec;
 import dev.fanout.internal.store.Claims.Claim;
 import dev.fanout.internal.store.FilterHistories;
 import dev.fanout.internal.store.Layout.Attachment;
+import dev.fanout.internal.store.Parked;
 import dev.fanout.jdbc.internal.MultiResults;
 import dev.fanout.jdbc.internal.NamedStatement;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
@@ -75,12 +76,11 @@ public record PostgresFilterHistories(StoreContext storeContext) implements Filt
 
     @Override
     public Rejections rejections(Attachment attachment) {
-        return read(
-                        "counting parked entities",
-                        "cursor/count-rejected",
-                        call -> call.set("attachment", attachment.no()),
-                        row -> new Rejections(row.getLong(1), row.getLong(2), row.getLong(3)))
-                .getFirst();
+        return storeContext.callByIndex("counting parked entities", "cursor/count-rejected", call -> {
+            call.set("attachment", attachment.no()).set("limit", Parked.MAX_COUNTED);
+            return call.query(row -> new Rejections(row.getLong(1), row.getLong(2), row.getLong(3)))
+                    .getFirst();
+        });
     }
 
     /** Sends no notification: the owners find the requests in their next survey. */

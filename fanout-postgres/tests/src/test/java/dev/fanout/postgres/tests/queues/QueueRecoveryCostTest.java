@@ -215,6 +215,48 @@ class QueueRecoveryCostTest extends CostFixture {
         }
     }
 
+    @Test
+    void ten_times_the_jobs_behind_a_failing_entity_cost_about_as_much_each() throws Exception {
+        Cost few = passFailingEntity(3_000);
+        Cost many = passFailingEntity(30_000);
+
+        assertThat(many.value()).as("%s%n%s", few, many).isLessThanOrEqualTo(1.3 * few.value());
+    }
+
+    /** Claims until another entity's job has passed those of a failing one, and returns the buffers per job passed. */
+    private Cost passFailingEntity(int jobs) throws Exception {
+        try (Node node = new Node(1)) {
+            node.register(0, 1, "order");
+            node.append("order", 2);
+            node.awaitItems(2);
+            node.fanout.close();
+            node.database.execute("""
+                    insert into fanout.event (entity_no, version, id, size, deleted, type, streams, payload)
+                    select e.no, v, gen_random_uuid(), 2, false, 'order', '{}', '{}'
+                      from fanout.entity e, generate_series(2, ? + 1) v where e.id = 'o0'""", jobs);
+            node.database.execute("""
+                    delete from fanout.queue_item;
+                    insert into fanout.queue_held (instance, no, entity_no, version, enqueued_at, due_at, attempts, failures, state, tenant, cause)
+                    select i.no, 1, e.no, 1, now(), now() + interval '1 hour', 1, 1, 'WAITING', e.tenant, 'refused'
+                      from fanout.queue_instance i, fanout.entity e where e.id = 'o0';
+                    insert into fanout.queue_item (instance, entity_no, version, tenant)
+                    select i.no, e.no, v.version, e.tenant
+                      from fanout.queue_instance i, fanout.entity e join fanout.event v on v.entity_no = e.no
+                     where e.id = 'o1' or v.version > 1 order by e.id, v.version""");
+            node.build();
+            Queue queue = node.fanout.queue("jobs0");
+            node.resetCounts();
+
+            int claims = 1;
+            while (claims < 100 && queue.claim("i0", 8, Duration.ofMinutes(1)).isEmpty()) {
+                claims++;
+            }
+
+            assertThat(claims).isLessThanOrEqualTo(3);
+            return node.cost(BUFFERS, jobs);
+        }
+    }
+
     private static void drainEight(Queue queue) {
         List<Queue.Item> claimed = queue.claim("i0", 8, Duration.ofMinutes(1));
         assertThat(claimed).hasSize(8);

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.zaxxer.hikari.HikariDataSource;
+import dev.fanout.ChildSpec;
 import dev.fanout.EntityRef;
 import dev.fanout.Event;
 import dev.fanout.Fanout;
@@ -14,6 +15,7 @@ import dev.fanout.Inventory;
 import dev.fanout.Outcome;
 import dev.fanout.ParkedEntity;
 import dev.fanout.Settings;
+import dev.fanout.Status.Problem;
 import dev.fanout.Verified;
 import dev.fanout.internal.bridge.DeliveryTrace;
 import dev.fanout.internal.bridge.EngineAccess;
@@ -46,6 +48,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Counts the buffers and statements of tracing, of handling parked entities, and of verifying. */
@@ -272,6 +275,31 @@ class RecoveryCostTest {
                 .isEqualTo(50);
     }
 
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            attempts = 1 | parked events
+            retryable_attempt = 1, automatic_attempt = 1, scheduled_retries = entity_no % 2 | waiting for an automatic retry
+            retryable_attempt = 1, automatic_attempt = 1, wish = 'REQUEUE', wish_up_to = 0, asked_at = now() | waiting for an automatic retry
+            retryable_attempt = 1, automatic_attempt = nullif(entity_no = 900, true)::integer + 1 | and 1 entity needs an operator
+            retryable_attempt = 1, automatic_attempt = 1, scheduled_retries = (entity_no = 900)::integer * 999 | and 1 entity needs an operator
+            automatic_attempt = 1, last_tried_at = now() - (entity_no <> 900)::integer * interval '1 year' | and at least 100 entities need an operator
+            rejected_by = 'filter' | at least 100 entities for another release
+            """)
+    void the_problems_cost_the_same_among_ten_times_as_many_parked_entities(String assignments, String summary)
+            throws Exception {
+        database.execute("""
+                insert into fanout.cursor select (jsonb_populate_record(c, jsonb_build_object('step', c.step + 1, 'parked', 10000))).*
+                  from fanout.cursor c""");
+        Callable<?> problems = () -> assertThat(fanout.inspect().problems(fanout.status()))
+                .extracting(Problem::summary)
+                .anyMatch(text -> text.endsWith(summary));
+
+        assertIndependentOfParked(assignments, problems);
+
+        database.execute("drop index fanout.parked_entity_state");
+        problems.call();
+    }
+
     /** Compares the buffers of some work beside 1,000 and 10,000 parked entities, whose columns get the given values. */
     private void assertIndependentOfParked(String assignments, Callable<?> work) throws Exception {
         List<Long> costs = new ArrayList<>();
@@ -325,6 +353,49 @@ class RecoveryCostTest {
                 .as("reads of a single entity")
                 .isLessThan(500);
         assertThat(statements).isLessThan(1_000);
+    }
+
+    /** These transactional handlers need a transaction for each entity, which has five statements. */
+    @ParameterizedTest
+    @CsvSource({
+        "maxAttempts, false, 1000, 1",
+        "concurrency, false, 10000, 0.5",
+        "join, true, 1000, 12",
+        "maxAttempts, true, 1000, 9.5"
+    })
+    void a_requeue_releases_entities_together_whatever_the_options(
+            String option, boolean transactional, int entities, double statementsEach) throws Exception {
+        fanout.close();
+        fanout = Engines.on(pool).settings(Settings.defaults()).stream(
+                        "mixed", stream -> stream.entities("asset", "owner"))
+                .child("ledger", child -> {
+                    ChildSpec<Connection> spec = transactional
+                            ? child.of("mixed").transactional((_, _) -> Outcome.applied())
+                            : child.of("mixed").projection(_ -> Outcome.applied());
+                    return switch (option) {
+                        case "maxAttempts" -> spec.maxAttempts(3);
+                        case "concurrency" -> spec.concurrency(8);
+                        default -> spec.joins(true);
+                    };
+                })
+                .build();
+        assertThat(fanout.children().parked("ledger")).isEmpty();
+        add(1, entities);
+        database.execute("update fanout.entity set type = 'owner' where no % 2 = 0");
+        parkAll();
+        database.execute(
+                "delete from fanout.parked_entity where attachment in (select no from fanout.attachment where child <> 'ledger')");
+
+        long statements = cost(option, STATEMENTS, () -> {
+            long requested = fanout.children().requeue("ledger");
+            fanout.start();
+            await().atMost(Engines.PATIENCE)
+                    .until(() -> database.number("select count(*) as unmeasured from fanout.parked_entity") == 0);
+            return requested;
+        });
+
+        assertThat(database.number("select count(*) from fanout.gate")).isEqualTo(entities);
+        assertThat((double) statements / entities).isLessThan(statementsEach);
     }
 
     @Test
