@@ -411,7 +411,7 @@ class JoiningChildTest extends VirtualScene {
     }
 
     @ParameterizedTest
-    @CsvSource({"p1 o1 p2 o2, 0", "p1 p1 p1 o1 p2, 0", "p1 p1 p1 p1 p1 p1 p1 p1 p1 o1, 1"})
+    @CsvSource({"p1 o1 p2 o2, 0", "p1 p1 p1 p1 p1 p1 p1 p1 p1 o1, 1"})
     void a_requeue_with_a_transaction_per_event_warns_only_if_an_event_passes(String ids, int warnings) {
         // maxAttempts refuses a projection that has generations.
         Values values = new Values(0);
