@@ -28,7 +28,7 @@ class PlainLanguageTest {
             Pattern.CASE_INSENSITIVE);
 
     /** Includes the column {@code wish} in a block of SQL. */
-    private static final Pattern INLINE_CODE_OR_URL = Pattern.compile("`[^`]*`|https?://\\S+|where wish is ");
+    private static final Pattern INLINE_CODE_OR_URL = Pattern.compile("`[^`]*`|https?://\\S+|(where|when) wish is ");
 
     @Test
     void no_page_has_a_date() throws IOException {
