@@ -247,6 +247,14 @@ create table fanout.parked_entity (
 CREATE INDEX parked_entity_order ON fanout.parked_entity USING btree (attachment, parked_at, entity_no) WHERE parked_at > '-infinity'::timestamp with time zone;
 CREATE INDEX parked_entity_request ON fanout.parked_entity USING btree (attachment, partition, (wish_up_to = 0), asked_at, entity_no) WHERE wish IS NOT NULL;
 CREATE INDEX parked_entity_retry ON fanout.parked_entity USING btree (attachment, COALESCE(automatic_attempt = attempts, false), scheduled_retries, last_tried_at) WHERE wish IS NULL AND (retryable_attempt = attempts OR automatic_attempt = attempts);
+CREATE INDEX parked_entity_state ON fanout.parked_entity USING btree (attachment, (
+CASE
+    WHEN automatic_attempt = attempts THEN 1
+    WHEN summary IS NULL AND event_version = version AND event_attempts > 0 AND retryable_attempt IS NULL THEN 2
+    WHEN rejected_by IS NULL OR event_version IS NOT NULL THEN 0
+    WHEN wish IS NULL THEN 3
+    ELSE 4
+END), scheduled_retries, last_tried_at) WHERE last_tried_at > '-infinity'::timestamp with time zone;
 CREATE INDEX parked_entity_wish ON fanout.parked_entity USING btree (attachment, partition, asked_at, entity_no) WHERE wish IS NOT NULL;
 CREATE TRIGGER store_code_key BEFORE INSERT OR UPDATE OF cause ON fanout.parked_entity FOR EACH ROW EXECUTE FUNCTION fanout.store_code_key();
 

@@ -4,6 +4,7 @@ package dev.fanout.internal.consumer;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.fanout.Queue.Item;
+import dev.fanout.internal.runtime.TestPlatform;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;
@@ -17,7 +18,8 @@ class BulkheadRoomTest {
     private static final long SLOW = 2;
     private static final long FAILING = 3;
 
-    private final ItemLeases leases = new ItemLeases("leases", null, null, Duration.ofMinutes(1), () -> {});
+    private final ItemLeases leases =
+            new ItemLeases("leases", null, new TestPlatform(), Duration.ofMinutes(1), () -> {});
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
