@@ -77,14 +77,16 @@ class RestingInstancesCostTest extends VirtualScene {
         assertThat(claimedSingly.size()).isLessThanOrEqualTo(events);
     }
 
+    /** A poll may scan only one page, and these instances fill two. */
     @Test
-    void retry_now_in_another_process_reaches_a_resting_instance_within_one_poll_interval() {
+    void retry_now_in_another_process_reaches_a_resting_instance_within_one_poll_interval_per_page() {
         for (int i : List.of(0, 500, 999, 1_000, RESTING - 1)) {
             String instance = "resting" + i;
             time.pass(Duration.ofMillis(370));
             operator.queue("hooks").retryNow(EntityRef.DEFAULT_TENANT, instance);
 
-            assertThat(time.passUntil(() -> called.contains(instance), MINUTE)).isLessThanOrEqualTo(SECOND);
+            assertThat(time.passUntil(() -> called.contains(instance), MINUTE))
+                    .isLessThanOrEqualTo(SECOND.multipliedBy(2));
         }
         assertThat(called).hasSize(5);
     }
