@@ -191,6 +191,7 @@ create table fanout.queue_held (
     failed_attempts   integer[],
     scheduled_due_at  timestamp with time zone,
     uncounted_attempt integer,
+    claimed_ahead     boolean,
     PRIMARY KEY (instance, no),
     FOREIGN KEY (entity_no, tenant) REFERENCES fanout.entity(no, tenant),
     FOREIGN KEY (instance, tenant) REFERENCES fanout.queue_instance(no, tenant) ON DELETE CASCADE,

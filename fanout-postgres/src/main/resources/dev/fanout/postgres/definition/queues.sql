@@ -280,10 +280,12 @@ begin
       from over o;
     with over as (
         update ${schema}.queue_held h
-           set failures = h.failures + case when h.uncounted_attempt = h.attempts then 0 else 1 end, held_at = clock_timestamp(),
+           set failures = h.failures + case when h.claimed_ahead or h.uncounted_attempt = h.attempts then 0 else 1 end,
+               uncounted_attempt = case when h.claimed_ahead then h.attempts else h.uncounted_attempt end, held_at = clock_timestamp(),
                cause = case when h.uncounted_attempt = h.attempts then h.cause else 'its lease was over' end,
-               state = case when h.uncounted_attempt = h.attempts or h.failures + 1 < p_attempts then 'WAITING' else 'DEAD' end,
-               due_at = case when h.uncounted_attempt = h.attempts or h.failures + 1 < p_attempts then h.due_at end
+               state = case when h.claimed_ahead or h.uncounted_attempt = h.attempts or h.failures + 1 < p_attempts
+                            then 'WAITING' else 'DEAD' end,
+               due_at = case when h.claimed_ahead or h.uncounted_attempt = h.attempts or h.failures + 1 < p_attempts then h.due_at end
          where h.ctid = any (array(
                select t.ctid from ${schema}.queue_held t
                 where t.instance = p_instance and t.state = 'IN_FLIGHT' and t.due_at <= now()
@@ -338,7 +340,9 @@ begin
                    and not (v_holds and exists (select from ${schema}.holding_items(p_instance, h.entity_no) b where b.no < h.no offset 0)))
          order by h.due_at, h.no limit v_room for no key update skip locked)
     update ${schema}.queue_held h
-       set state = 'IN_FLIGHT', due_at = now() + p_lease, attempts = h.attempts + 1
+       set state = 'IN_FLIGHT', due_at = now() + p_lease, attempts = h.attempts + 1,
+           -- MUST require that it has no cause. The expiry gives it one, so an item that kills its process still becomes dead.
+           claimed_ahead = p_holder & 1024 <> 0 and h.cause is null
       from due d
      where h.instance = p_instance and h.no = d.no
        and (not d.suspect or d.no = (select min(o.no) from due o where o.suspect))

@@ -25,6 +25,9 @@ $$;
 -- The attempt whose lease expires, or has expired, without a counted failure.
 alter table ${schema}.queue_held add column uncounted_attempt integer;
 
+-- Whether the item had no cause at its last claim, and that claim was ahead of its consumer's threads.
+alter table ${schema}.queue_held add column claimed_ahead boolean;
+
 -- The functions gain a parameter with a default, so the previous release's calls still find them.
 drop function if exists ${schema}.claim_instances(bigint[], integer, interval, integer, text, interval);
 drop function if exists ${schema}.claim_instance(bigint, integer, interval, integer, text, interval);
