@@ -40,8 +40,8 @@ public final class SlowHandlerReporter {
             + " thread-safe, and its writes safe in parallel.";
 
     private static final String IN_FLIGHT =
-            " An instance's inFlight counts across all processes, and in Spring defaults to"
-                    + " one replica's concurrency. Raise it to the total concurrency of all consumers.";
+            " An instance's inFlight counts across all processes. Its default is high enough for"
+                    + " @FanoutConsumer(\"name\"), but is one replica's concurrency with queue =. Raise it to the total concurrency of all consumers.";
 
     private static final int MAX_INSTANCES = 1_000;
     private static final int MAX_ITEMS = 100_000;

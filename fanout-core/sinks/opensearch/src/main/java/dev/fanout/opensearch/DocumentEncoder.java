@@ -37,6 +37,11 @@ record DocumentEncoder(
     private static final Stamp.Path SINK_PATH = METADATA_PATH.field(DocumentKeys.SINK);
     private static final Stamp.Path DELETED_PATH = METADATA_PATH.field("deleted");
 
+    DocumentEncoder {
+        Function<? super Event, ? extends @Nullable Object> ofUser = function;
+        function = event -> ofUser.apply(event.withoutLocalHeaders());
+    }
+
     /** The document function returned a value that can never be indexed. The message holds no payload. */
     static final class InvalidDocumentException extends FanoutException {
 

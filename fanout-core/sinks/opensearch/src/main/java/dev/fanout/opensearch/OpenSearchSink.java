@@ -525,8 +525,7 @@ public final class OpenSearchSink implements Projection, Inspectable<Projection>
          * @return this builder
          */
         public Builder document(Function<? super Event, ? extends @Nullable Object> function) {
-            Objects.requireNonNull(function, "function");
-            this.document = event -> function.apply(event.withoutLocalHeaders());
+            this.document = Objects.requireNonNull(function, "function");
             return this;
         }
 

@@ -30,7 +30,7 @@ public record CallLog(TestDatabase database) {
                 try (ResultSet row = begin.executeQuery()) {
                     row.next();
                     end.setLong(1, row.getLong(1));
-                    Thread.sleep(row.getLong(1) % 50 == 0 ? 20 : 0);
+                    Thread.sleep(row.getLong(1) % 50 == 0 ? 20 : 0); // simulated work
                 }
                 end.execute();
             }
