@@ -16,6 +16,7 @@ import java.util.Random;
  * responses are lost, some calls are slow or fail, and the application claims jobs itself. {@link JobCluster} checks the rules.
  */
 final class ClaimAheadPhase {
+    private static final int SEEDS_PER_PHASE = 8;
     private static final int FAULTS = 12;
 
     private final long seed;
@@ -42,6 +43,12 @@ final class ClaimAheadPhase {
         this.entities = pick(random, List.of(30, 300, 1_000_000, 1_000_000));
         this.callsPerSlowCall = pick(random, List.of(40, 200, 1_000_000));
         this.callsPerFailure = pick(random, List.of(100, 1_000_000));
+    }
+
+    static void runIfSelected(long seed, ViolationReporter violations) {
+        if (seed % SEEDS_PER_PHASE == 6) {
+            Drawn _ = new ClaimAheadPhase(seed, violations).run();
+        }
     }
 
     Drawn run() {

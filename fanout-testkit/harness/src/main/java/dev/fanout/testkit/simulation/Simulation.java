@@ -27,8 +27,8 @@ import java.util.function.UnaryOperator;
  *
  * <p>Some seeds then run further phases. One seed in eight blocks a piece of work and requires a problem in the status,
  * one in eight has an event that kills its process, and one in eight gives up a failing event. One in eight takes a
- * child with {@code maxAttempts} through crashes, takeovers and an operator's requests. Every second seed checks
- * the bounds on the repeats and transactions of a slow handler. Seeds with {@link Use#APPEND_ORDER} take a read
+ * child with {@code maxAttempts} through crashes, takeovers and an operator's requests. One in eight kills
+ * consumers that have claimed ahead. Every second seed checks the bounds on the repeats and transactions of a slow handler. Seeds with {@link Use#APPEND_ORDER} take a read
  * model that joins two entity types through outages of its database.
  *
  * <pre>{@code
@@ -160,6 +160,7 @@ public final class Simulation {
         CrashPhase.runIfSelected(options.seed(), context);
         DiscardPhase.runIfSelected(options.seed(), context);
         AttemptLimitPhase.runIfSelected(options.seed(), context);
+        ClaimAheadPhase.runIfSelected(options.seed(), context);
         JoinPhase.runIfSelected(options, context);
         InclusionPhase.runIfSelected(options, context);
         MovePhase.runIfSelected(options, context);
