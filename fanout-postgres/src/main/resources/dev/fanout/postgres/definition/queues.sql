@@ -306,7 +306,8 @@ begin
       from (select b.holder, least(count(*), nullif(b.holder & 1023, 0)) as places from busy b group by b.holder) h;
     v_free := v_free - (select count(*) from ${schema}.queue_held h where h.instance = p_instance and h.state = 'IN_FLIGHT');
     v_room := least(p_most, v_free);
-    if p_most <= 0 or v_free < least(1, v_needed) then
+    -- An in-flight limit of 1 promises the order across entities, which step 4 would break by skipping the holder's own entity.
+    if p_most <= 0 or v_free < least(1, v_needed) or v_line.in_flight = 1 and v_busy <> '{}' then
         return;
     end if;
 
@@ -348,7 +349,8 @@ begin
        and (not d.suspect or d.no = (select min(o.no) from due o where o.suspect))
     returning h.instance, h.no, h.attempts, h.entity_no, h.version, h.failures + pg_catalog.num_nonnulls(h.uncounted_attempt), d.suspect, d.early;
     get diagnostics v_count = row_count;
-    v_room := case when v_free - v_count >= v_needed then p_most else v_room end - v_count;
+    -- A LIFO instance gets no claim ahead, because a new item would wait behind the older ones in it.
+    v_room := case when v_free - v_count >= v_needed and v_line.policy <> 'LIFO' then p_most else v_room end - v_count;
     if v_room <= 0 or p_kind in ('RETRY', 'SUSPECT') then
         return;
     end if;
