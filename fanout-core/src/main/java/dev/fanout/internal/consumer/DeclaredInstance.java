@@ -65,6 +65,7 @@ final class DeclaredInstance {
     static final Outcome AWAITED = Outcome.park("only a release that is not running accepts this event");
 
     private final String queue;
+    private final String capability;
     private final FilterHistories histories;
     private final Registration registration;
     private final InstanceSpec spec;
@@ -119,6 +120,7 @@ final class DeclaredInstance {
         this.queue = queue;
         this.registration = registration;
         this.spec = registration.spec();
+        this.capability = Announcements.instanceFilter(queue, spec);
         this.allTenants = tenants != DeclaredTenants.ONE;
         this.takesOver = tenants == DeclaredTenants.ALL;
         this.store = store;
@@ -134,7 +136,7 @@ final class DeclaredInstance {
     }
 
     String capability() {
-        return Announcements.instanceFilter(queue, spec);
+        return capability;
     }
 
     boolean serves(Queue.Item item) {
@@ -186,7 +188,7 @@ final class DeclaredInstance {
     }
 
     /** Widens or narrows the stored filter. Leaves an instance that was removed. {@code latestChange} is -1 if unknown. */
-    synchronized void reconcile(boolean isNode, long latestChange) {
+    synchronized void reconcile(boolean isNode, long latestChange, Map<String, List<?>> firstRejected) {
         Stored now = !declared ? null : latestChange == knownChange ? stored.get(spec.tenant()) : refresh();
         if (now == null) {
             return;
@@ -209,7 +211,7 @@ final class DeclaredInstance {
             narrowIfDue(now);
         }
         if (isNode) {
-            requeueIfDue();
+            requeueIfDue(firstRejected);
             reportForeignItems();
         }
     }
@@ -242,7 +244,7 @@ final class DeclaredInstance {
     }
 
     /** Another process may be about to reject an item, so this repeats, at intervals that double after each change of the nodes. */
-    private void requeueIfDue() {
+    private void requeueIfDue(Map<String, List<?>> firstRejected) {
         long time = store.platform().nanoTime();
         List<Long> alive = nodes.get().stream().map(Node::no).toList();
         if (!alive.equals(members)) {
@@ -253,8 +255,11 @@ final class DeclaredInstance {
         if (time - sweptAt < Math.min(sweptAt - membersSince, LONGEST_SWEEP_INTERVAL.toNanos())) {
             return;
         }
-        List<Claim> items =
-                histories.rejectedItems(queue, allTenants ? null : spec.tenant(), spec.id(), fingerprint(), PAGE);
+        // The instances of a queue share this query for one step, and usually need no other.
+        List<?> first = firstRejected.computeIfAbsent(queue, _ -> histories.rejectedItems(queue, null, null, "", 1));
+        List<Claim> items = !first.isEmpty()
+                ? histories.rejectedItems(queue, allTenants ? null : spec.tenant(), spec.id(), fingerprint(), PAGE)
+                : List.of();
         items.stream()
                 .collect(Collectors.groupingBy(
                         Claim::instanceNo, TreeMap::new, Collectors.mapping(Claim::no, Collectors.toList())))

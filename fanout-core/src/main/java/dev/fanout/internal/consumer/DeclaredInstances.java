@@ -13,6 +13,7 @@ import dev.fanout.internal.store.Leases.Node;
 import dev.fanout.internal.store.LogRecord;
 import dev.fanout.internal.store.Queues.Registration;
 import dev.fanout.internal.store.Storage;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -65,6 +66,8 @@ public final class DeclaredInstances implements Worker {
             String queue, Supplier<String> currentName, Registration registration, DeclaredTenants tenants) {
         List<String> key =
                 List.of(queue, registration.spec().tenant(), registration.spec().id());
+        // After a change, a step costs one query per instance, so further declarations wait for the periodic step.
+        boolean stepsAtOnce = all.size() < 10;
         boolean keep = false;
         try {
             DeclaredInstance instance = put(key, queue, registration, tenants);
@@ -79,7 +82,9 @@ public final class DeclaredInstances implements Worker {
                 all.remove(key);
             }
             advertise();
-            runner.signal();
+            if (stepsAtOnce) {
+                runner.signal();
+            }
         }
     }
 
@@ -155,8 +160,9 @@ public final class DeclaredInstances implements Worker {
                         .latestChanges(
                                 instances.stream().map(DeclaredInstance::queue).toList())
                 : List.of(-1L);
+        Map<String, List<?>> firstRejected = new HashMap<>();
         for (int i = 0; i < instances.size(); i++) {
-            instances.get(i).reconcile(isNode.getAsBoolean(), changes.get(i));
+            instances.get(i).reconcile(isNode.getAsBoolean(), changes.get(i), firstRejected);
         }
         return NextStep.idleFor(settings.leaseLength().dividedBy(5));
     }

@@ -102,16 +102,20 @@ public interface Timers<T> {
     /**
      * The timers to list. Each scope has an index, and ignores the fields that it does not name.
      *
-     * @param name the timer's key, or the entity's id
+     * @param names the timers' keys, or the entities' ids
      */
-    record Selection(Scope scope, String tenant, String entityType, String name) {
+    record Selection(Scope scope, String tenant, String entityType, List<String> names) {
+
+        public Selection(Scope scope, String tenant, String entityType, String name) {
+            this(scope, tenant, entityType, List.of(name));
+        }
 
         /** What selects the timers. The names are parameters of a statement. */
         public enum Scope {
             ALL,
             REFUSED,
             TENANT,
-            /** The tenant and the name. */
+            /** The tenant and the names. */
             KEY,
             /** All three fields. */
             ENTITY

@@ -126,8 +126,10 @@ final class MemoryTimers implements Timers<MemoryTransaction> {
             case REFUSED -> timer.cause() != null;
             case TENANT -> timer.entity().tenant().equals(by.tenant());
             case KEY ->
-                timer.entity().tenant().equals(by.tenant()) && timer.key().equals(by.name());
-            case ENTITY -> timer.entity().equals(new EntityRef(by.tenant(), by.entityType(), by.name()));
+                timer.entity().tenant().equals(by.tenant()) && by.names().contains(timer.key());
+            case ENTITY ->
+                by.names().stream()
+                        .anyMatch(id -> timer.entity().equals(new EntityRef(by.tenant(), by.entityType(), id)));
         };
     }
 

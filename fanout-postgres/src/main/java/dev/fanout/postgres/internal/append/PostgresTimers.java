@@ -132,7 +132,7 @@ public final class PostgresTimers implements Timers<Connection> {
             call.set("scope", selection.scope().name())
                     .set("tenant", selection.tenant())
                     .set("entity_type", selection.entityType())
-                    .set("name", selection.name())
+                    .setTexts("names", selection.names(), name -> name)
                     .set("rows", limit);
             return call.query(row -> new Waiting(
                     row.getString("key"),

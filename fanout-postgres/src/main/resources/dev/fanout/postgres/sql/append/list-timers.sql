@@ -10,9 +10,10 @@ select t.tenant, t.key, t.entity_type, t.entity_id, t.attempts, t.cause,
         union all
         (select * from ${schema}.timers where :scope::text = 'TENANT' and tenant = :tenant order by key limit :rows)
         union all
-        (select * from ${schema}.timers where :scope::text = 'KEY' and tenant = :tenant and key = :name)
+        (select * from ${schema}.timers where :scope::text = 'KEY' and tenant = :tenant and key = any (:names::text[]))
         union all
         (select * from ${schema}.timers
-          where :scope::text = 'ENTITY' and entity_id = :name and entity_type = :entity_type and tenant || '' = :tenant)) t
+          where :scope::text = 'ENTITY' and entity_id = any (:names::text[]) and entity_type = :entity_type
+            and tenant || '' = :tenant)) t
  order by case :scope::text when 'TENANT' then null when 'REFUSED' then t.due_at else t.next_attempt_at end, t.tenant, t.key
  limit :rows

@@ -14,6 +14,7 @@ import dev.fanout.testkit.TestDatabase;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.Statement;
+import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -48,7 +49,7 @@ class TimerListCostTest {
                     call.set("scope", scope.name())
                             .set("tenant", "acme")
                             .set("entity_type", "order")
-                            .set("name", "k9000")
+                            .setTexts("names", List.of("k9000", "absent"), name -> name)
                             .set("rows", 10);
                     assertThat(call.results().skip(1).any()).as("%s", scope).isTrue();
                 }

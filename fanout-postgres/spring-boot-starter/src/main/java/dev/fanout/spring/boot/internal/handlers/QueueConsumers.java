@@ -83,6 +83,10 @@ public final class QueueConsumers extends PhasedLifecycle implements SmartInitia
             subscriptions.add(new Subscription(definition, definition.consumer(fanout, reporter)));
         }
         registry.schedules().forEach(schedule -> runners.add(new ScheduleRunner<>(fanout, schedule)));
+        if (!runners.isEmpty()) {
+            Runnable check = () -> ScheduleRunner.checkAll(fanout, runners);
+            var _ = retries.scheduleWithFixedDelay(check, 5, 5, TimeUnit.SECONDS);
+        }
         BeanErasures.start(fanout, erasures);
         registry.ignoredTenants().reportTo(fanout);
         Instant now = Instant.now();
@@ -201,7 +205,7 @@ public final class QueueConsumers extends PhasedLifecycle implements SmartInitia
         }
         try {
             subscriptions.forEach(subscription -> consumers.add(consume(subscription)));
-            runners.forEach(runner -> consumers.add(runner.start(retries)));
+            runners.forEach(runner -> consumers.add(runner.start()));
         } catch (RuntimeException failure) {
             stop();
             shutdown.awaitCalls();

@@ -23,12 +23,9 @@ import dev.fanout.internal.store.StoredCauses;
 import dev.fanout.internal.store.Timers;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.Future;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Runs one schedule. A timer appends an event for each due time, and the consumer sets the next timer before it calls the method.
@@ -45,8 +42,8 @@ final class ScheduleRunner<T> {
     private final EntityRef entity;
     private final Object target;
     private final InvocableMethod method;
-    private volatile @Nullable Future<?> checks;
-    private boolean starting;
+    private volatile boolean running;
+    private volatile boolean starting;
 
     ScheduleRunner(Fanout<T> fanout, ScheduleDefinition schedule) {
         this.fanout = fanout;
@@ -58,16 +55,31 @@ final class ScheduleRunner<T> {
     }
 
     /** Sets the timer before it returns, unless the database is unavailable. */
-    synchronized Consumer start(ScheduledExecutorService executor) {
+    synchronized Consumer start() {
         starting = true;
-        checks = executor.scheduleWithFixedDelay(this::check, 5, 5, TimeUnit.SECONDS);
+        running = true;
         check();
         return fanout.queue(Schedules.QUEUE)
                 .consume(ConsumerSpec.of(this::run).instance(name).lease(schedule.lease()));
     }
 
     void stop() {
-        Optional.ofNullable(checks).ifPresent(task -> task.cancel(false));
+        running = false;
+    }
+
+    /** Lists the timers of all schedules in one query, and checks only those that lack one or have not finished their start. */
+    static void checkAll(Fanout<?> fanout, List<ScheduleRunner<?>> runners) {
+        var withTimer = new HashSet<String>();
+        try {
+            var names = runners.stream().filter(one -> one.running).map(one -> one.name);
+            timers(fanout, names.toList())
+                    .forEach(timer -> withTimer.add(timer.entity().id()));
+        } catch (RuntimeException failure) {
+            LOG.debug("cannot list the timers of all schedules, so each checks its own", failure);
+        }
+        runners.stream()
+                .filter(one -> one.running && (one.starting || (one.isOn() && !withTimer.contains(one.name))))
+                .forEach(ScheduleRunner::check);
     }
 
     /**
@@ -82,7 +94,7 @@ final class ScheduleRunner<T> {
                 Filter own = runs.where("payload.name").equalTo(name);
                 queue.declare(InstanceSpec.of(name).filter(own));
             }
-            if (timers().isEmpty() ? isOn() && isIdle(queue) : starting) {
+            if (timers(fanout, List.of(name)).isEmpty() ? isOn() && isIdle(queue) : starting) {
                 setTimer();
             }
             starting = false;
@@ -119,7 +131,7 @@ final class ScheduleRunner<T> {
             method.run(target, Schedules.dueAt(event));
             return Outcome.applied();
         } catch (Exception failure) {
-            if (checks != null && !checks.isCancelled()) { // a shutdown's interrupt is no failure
+            if (running) { // a shutdown's interrupt is no failure
                 report(failure);
             }
             throw failure;
@@ -143,7 +155,7 @@ final class ScheduleRunner<T> {
 
     private void setTimer() throws Exception {
         // Read before the time, or a timer that is set in between would seem to come from another expression.
-        List<Timers.Waiting> timers = timers();
+        List<Timers.Waiting> timers = timers(fanout, List.of(name));
         Instant now = fanout.inspect().databaseTime().orElseThrow();
         if (timers.stream().anyMatch(timer -> !timer.dueAt().isAfter(now))) {
             return; // cancelling an overdue timer would lose its run
@@ -178,8 +190,8 @@ final class ScheduleRunner<T> {
         return fanout.inTransaction(tx -> fanout.find(tx, entity));
     }
 
-    private List<Timers.Waiting> timers() {
-        var own = new Timers.Selection(Timers.Selection.Scope.ENTITY, DEFAULT_TENANT, Schedules.ENTITY, name);
-        return EngineAccess.of(fanout.inspect()).timers(own, 100);
+    private static List<Timers.Waiting> timers(Fanout<?> fanout, List<String> names) {
+        var own = new Timers.Selection(Timers.Selection.Scope.ENTITY, DEFAULT_TENANT, Schedules.ENTITY, names);
+        return names.isEmpty() ? List.of() : EngineAccess.of(fanout.inspect()).timers(own, 100 * names.size());
     }
 }
