@@ -19,7 +19,7 @@ import org.springframework.context.ConfigurableApplicationContext;
 
 /**
  * The part {@code schedules} of the group {@code features}. An application starts with many schedules that are not due, and idles.
- * Another has as many, and one more that runs every four seconds. Each size has one round, because most of it is waiting.
+ * Another has as many, and one more that runs every second. Each size has one round, because most of it is waiting.
  */
 final class ManySchedules {
 
@@ -29,18 +29,17 @@ final class ManySchedules {
         void run() {}
     }
 
-    /** Schedules start in the order of their names, so its runs do not slow the start of the others. */
-    static class Probe {
+    static class EverySecond {
         private final List<Double> lateness = new CopyOnWriteArrayList<>();
 
-        @FanoutScheduled(name = "timed", cron = "*/4 * * * * *")
+        @FanoutScheduled(name = "every-second", cron = "* * * * * *")
         void run(Instant dueAt) {
             lateness.add(millisSince(dueAt));
         }
     }
 
-    /** The first run shares the processors with the end of the start. */
-    private static final int DROPPED_RUNS = 1;
+    /** The first runs can be due before the application has started. */
+    private static final int DROPPED_RUNS = 2;
 
     private ManySchedules() {}
 
@@ -50,7 +49,8 @@ final class ManySchedules {
         try (TestDatabase database = bench.migratedDatabase()) {
             start(database, large / 10, null).close();
         }
-        int runs = bench.form().quietSamples();
+        // A run takes a second, so the runs last as long as the idle time.
+        int runs = Math.toIntExact(bench.form().idle().toSeconds());
         for (int schedules : List.of(large / 10, large)) {
             String prefix = FeaturesFigure.prefix("schedules", schedules);
             startAndIdle(bench, prefix, schedules);
@@ -78,7 +78,7 @@ final class ManySchedules {
 
     /** Returns the median milliseconds from a run's due time to its call. */
     private static double lateness(Bench bench, int schedules, int runs) {
-        Probe probe = new Probe();
+        EverySecond probe = new EverySecond();
         try (TestDatabase database = bench.migratedDatabase();
                 var _ = start(database, schedules, probe)) {
             int first = probe.lateness.size() + DROPPED_RUNS;
@@ -87,13 +87,14 @@ final class ManySchedules {
         }
     }
 
-    private static ConfigurableApplicationContext start(TestDatabase database, int schedules, @Nullable Probe probe) {
+    private static ConfigurableApplicationContext start(
+            TestDatabase database, int schedules, @Nullable EverySecond probe) {
         return FeaturesFigure.start(Connections.pool(Address.of(database)), beans -> {
             for (int i = 0; i < schedules; i++) {
                 beans.registerBean("yearly" + i, Yearly.class);
             }
             if (probe != null) {
-                beans.registerBean(Probe.class, () -> probe);
+                beans.registerBean(EverySecond.class, () -> probe);
             }
         });
     }
