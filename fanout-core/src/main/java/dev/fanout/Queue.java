@@ -257,7 +257,7 @@ public interface Queue {
     void declareForAllTenants(InstanceSpec instance);
 
     /**
-     * Removes an instance and all its items.
+     * Removes an instance and all its items. Another process can still start those that it has claimed ahead, for 100 ms.
      *
      * @param tenant the instance's tenant
      * @param id the instance's id

@@ -129,11 +129,14 @@ public final class DefaultQueue implements Queue, DeadItemOperations {
     public boolean remove(String tenant, String id) {
         InstanceSpec named = named(tenant, id);
         boolean removed = queues().remove(name, named.tenant(), named.id());
-        if (removed) {
-            return true;
+        if (!removed) {
+            String current = currentName();
+            removed = !current.equals(name) && queues().remove(current, named.tenant(), named.id());
         }
-        String current = currentName();
-        return !current.equals(name) && queues().remove(current, named.tenant(), named.id());
+        if (removed) {
+            engine.services().consumerManager().giveBackClaims();
+        }
+        return removed;
     }
 
     @Override

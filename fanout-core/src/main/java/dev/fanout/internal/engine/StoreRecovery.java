@@ -84,6 +84,7 @@ public final class StoreRecovery<T> {
     public void erased() {
         services.subscriptions().wake();
         services.consumerManager().invalidateCaches();
+        services.consumerManager().giveBackClaims();
         running.get().ifPresent(LocalNode::dropCachedEvents);
     }
 

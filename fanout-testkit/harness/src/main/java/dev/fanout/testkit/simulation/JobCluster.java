@@ -54,7 +54,7 @@ final class JobCluster implements AutoCloseable {
     /** The example in the Javadoc of {@link Queue.Item#attempt()} gives up above this number. */
     static final int DOCUMENTED_ATTEMPTS = 3;
 
-    private static final String QUEUE = "jobs";
+    static final String QUEUE = "jobs";
     private static final Set<String> SETTLING = Set.of("acknowledge", "giveBack", "hold");
 
     record Job(String entity, long version) {
@@ -247,7 +247,7 @@ final class JobCluster implements AutoCloseable {
         private final CoroutineProcess process = scheduler.newProcess();
         private final MemoryStore store = database.connect(process);
         private final Claims claims = Storage.of(store).claims();
-        private final Fanout<MemoryTransaction> fanout;
+        final Fanout<MemoryTransaction> fanout;
         private final Set<Job> ahead = new HashSet<>();
         private long killedAt;
         private long lostAt = -LEASE.toNanos();

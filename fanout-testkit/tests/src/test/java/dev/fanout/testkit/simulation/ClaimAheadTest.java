@@ -7,6 +7,7 @@ import static java.time.Duration.ofMinutes;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.fanout.EntityRef;
 import dev.fanout.Outcome;
 import dev.fanout.Settings;
 import dev.fanout.testkit.simulation.JobCluster.Call;
@@ -246,6 +247,47 @@ class ClaimAheadTest {
 
             assertThat(cluster.claimManually(100, ofMillis(50))).isLessThanOrEqualTo(2);
             drain(cluster);
+        }
+    }
+
+    @Test
+    void no_job_that_was_claimed_ahead_starts_once_its_process_has_removed_the_instance() {
+        try (JobCluster cluster = cluster(THREADS)) {
+            cluster.enqueue(1_500, DISTINCT);
+            Replica replica = cluster.start(THREADS);
+            assertThat(cluster.passUntil(ofMinutes(1), () -> replica.ahead() > 100))
+                    .isTrue();
+
+            assertThat(replica.fanout.queue(JobCluster.QUEUE).remove(JobCluster.INSTANCE))
+                    .isTrue();
+            int calls = cluster.calls.size();
+            cluster.pass(ofSeconds(1));
+
+            assertThat(cluster.calls).hasSizeLessThanOrEqualTo(calls + THREADS);
+        }
+    }
+
+    @Test
+    void an_erasure_makes_its_process_read_the_jobs_again_that_it_had_claimed_ahead() {
+        try (JobCluster cluster = cluster(THREADS)) {
+            List<String> unerased = new ArrayList<>();
+            cluster.outcome = item -> {
+                if (!item.event().erased()) {
+                    unerased.add(item.event().entity().id());
+                }
+                return Outcome.applied();
+            };
+            cluster.enqueue(1_500, DISTINCT);
+            Replica replica = cluster.start(THREADS);
+            assertThat(cluster.passUntil(ofMinutes(1), () -> replica.ahead() > 100))
+                    .isTrue();
+            String claimed = "e" + (cluster.calls.size() + 90);
+
+            assertThat(replica.fanout.erase(EntityRef.of("asset", claimed))).isTrue();
+
+            assertThat(cluster.passUntil(ofMinutes(1), () -> unerased.contains("e1499")))
+                    .isTrue();
+            assertThat(unerased).doesNotContain(claimed);
         }
     }
 
