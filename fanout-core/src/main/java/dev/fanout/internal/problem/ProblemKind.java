@@ -13,7 +13,7 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * The catalogue of problems: each kind with its severity, meaning and remedy. Data that is known to be lost, wrong or
+ * The catalogue of problems: each kind with its severity, loss, meaning and remedy. Data that is known to be lost, wrong or
  * undeliverable is an error, and a risk is a warning. Advice is what a correct application can have.
  * {@code ProblemsPageTest} generates the entries of
  * {@code docs/reference/problems.md} from this catalogue, so a description is Markdown with links relative to that page.
@@ -71,7 +71,7 @@ public enum ProblemKind {
             `concurrency` and the pool size that would keep up.
             Remedy: Wait while the lag falls. If it lasts, the handler is slower than your writes: [increase its
             throughput](handlers.md#run-calls-in-parallel)."""),
-    PAUSED(Rule.VARIES, """
+    PAUSED(Rule.VARIES, "Nothing is lost.", """
             The child receives nothing, because it was paused. It is an error once events have waited for 30 seconds.
             Remedy: Run `fanout resume CHILD`."""),
     THROTTLED(Rule.WARNING, """
@@ -412,6 +412,8 @@ public enum ProblemKind {
     /** The validity of a report that only a repair or an operator ends. */
     public static final Duration UNTIL_RESOLVED = Duration.ofDays(36_500);
 
+    private static final String DROPS_BEHIND = "With dropBehind, expired events are lost.";
+
     /** How a kind gets its severity. */
     private enum Rule {
         ADVICE(Severity.ADVICE),
@@ -439,10 +441,16 @@ public enum ProblemKind {
 
     private final String id = name().toLowerCase(Locale.ROOT);
     private final Rule rule;
+    private final String loss;
     private final String description;
 
     ProblemKind(Rule rule, String description) {
+        this(rule, "", description);
+    }
+
+    ProblemKind(Rule rule, String loss, String description) {
         this.rule = rule;
+        this.loss = loss;
         this.description = description;
     }
 
@@ -457,6 +465,34 @@ public enum ProblemKind {
                 .filter(kind -> report.severity() == Severity.WARNING && !NEVER_REPORTED.contains(kind))
                 .map(kind -> kind.problem(report.subject(), report.summary(), report.cause(), report.remedy()))
                 .orElse(report);
+    }
+
+    /** Starts the remedy with the sentence that says whether anything is lost. Stored reports lack that sentence. */
+    public static Problem withLoss(Problem problem, boolean dropsBehind) {
+        String loss = of(problem.kind()).map(kind -> kind.loss).orElse("");
+        String remedy = (dropsBehind && loss.equals(PAUSED.loss) ? DROPS_BEHIND : loss) + " " + problem.remedy();
+        return loss.isEmpty()
+                ? problem
+                : new Problem(
+                        problem.kind(),
+                        problem.subject(),
+                        problem.severity(),
+                        problem.summary(),
+                        problem.cause(),
+                        remedy);
+    }
+
+    /** Returns the sentence that {@link #withLoss} has added, or an empty string. */
+    public static String loss(Problem problem) {
+        return of(problem.kind())
+                .map(kind -> problem.remedy().startsWith(DROPS_BEHIND) ? DROPS_BEHIND : kind.loss)
+                .filter(problem.remedy()::startsWith)
+                .orElse("");
+    }
+
+    /** Returns the remedy without the sentence on loss. */
+    public static String nextStep(Problem problem) {
+        return problem.remedy().substring(loss(problem).length()).stripLeading();
     }
 
     /** Returns the value of {@link Problem#kind()}. */

@@ -53,7 +53,9 @@ public final class ProblemTree {
         this.topology = topology;
         this.problems = problems;
         this.found = new ArrayList<>(problems);
-        found.removeAll(status.problems());
+        found.removeIf(listed -> status.problems().stream()
+                .anyMatch(report ->
+                        report.kind().equals(listed.kind()) && report.cause().equals(listed.cause())));
         this.nodes = found.stream().anyMatch(DEAD_NODE::is) ? inspector.nodes() : List.of();
     }
 

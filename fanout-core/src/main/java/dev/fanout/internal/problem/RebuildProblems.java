@@ -64,12 +64,12 @@ public final class RebuildProblems {
 
     /** Returns whether a problem is a switch that waits only for an operator to accept fewer rows. */
     public static boolean lacksRows(Problem problem) {
-        return problem.equals(switchBlocked(problem.subject(), problem.cause(), Blocker.FEWER_ROWS));
+        return problem.remedy().endsWith(switchRemedy(problem.subject(), problem.cause(), Blocker.FEWER_ROWS));
     }
 
     /** Returns whether a problem is a failed switch, which fanout tries again by itself. */
     public static boolean isRetried(Problem problem) {
-        return problem.equals(switchBlocked(problem.subject(), problem.cause(), Blocker.FAILURE));
+        return problem.remedy().endsWith(switchRemedy(problem.subject(), problem.cause(), Blocker.FAILURE));
     }
 
     /** Returns the problem of a blue/green rebuild that does not switch. */

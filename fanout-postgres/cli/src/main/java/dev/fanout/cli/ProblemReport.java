@@ -4,6 +4,7 @@ package dev.fanout.cli;
 import dev.fanout.Inspector;
 import dev.fanout.Status;
 import dev.fanout.Status.Problem;
+import dev.fanout.internal.problem.ProblemKind;
 import dev.fanout.internal.problem.ProblemTree;
 import dev.fanout.internal.store.StoredCauses;
 import java.util.ArrayList;
@@ -80,7 +81,11 @@ final class ProblemReport {
             String cause = Text.shorten(problem.cause().lines().findFirst().orElse(""), 400);
             String headline = Exit.headline(problem.severity()) + problem.summary();
             lines.addAll(lines.isEmpty() ? List.of(headline + ": " + cause) : List.of(headline, "  cause: " + cause));
-            lines.add("  next:  " + (hasSpecificRemedy(problem) ? inSchema(problem.remedy()) : next(problem)));
+            if (!ProblemKind.loss(problem).isEmpty()) {
+                lines.add("  data:  " + ProblemKind.loss(problem));
+            }
+            lines.add("  next:  "
+                    + (hasSpecificRemedy(problem) ? inSchema(ProblemKind.nextStep(problem)) : next(problem)));
             if (!group.consequences().isEmpty()) {
                 lines.add("  consequences:");
             }
@@ -124,7 +129,7 @@ final class ProblemReport {
             case "stuck" -> session.command("doctor");
             case "late" -> session.command("watch");
             case "paused" -> session.command("resume", subject);
-            case "unowned" -> hasNoNodes() ? "start the application" : inSchema(problem.remedy());
+            case "unowned" -> hasNoNodes() ? "start the application" : inSchema(ProblemKind.nextStep(problem));
             case "store_down", "handler_failing" ->
                 "fix the cause; fanout retries, and may park an event: " + session.command("watch");
             case "parked_events" ->
@@ -140,7 +145,7 @@ final class ProblemReport {
             case "document_failed", "document_deletions", "document_refresh", "document_backlog" ->
                 session.command("documents show", subject);
             case "audit_findings" -> session.command("audit show", subject);
-            default -> inSchema(problem.remedy());
+            default -> inSchema(ProblemKind.nextStep(problem));
         };
     }
 
