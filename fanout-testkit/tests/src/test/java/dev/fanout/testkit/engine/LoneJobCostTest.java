@@ -55,7 +55,7 @@ class LoneJobCostTest extends VirtualScene {
                         tasks.incrementAndGet();
                     }
                     Object result = method.invoke(platform, arguments);
-                    return result == platform ? proxy : result;
+                    return platform.equals(result) ? proxy : result;
                 });
     }
 }

@@ -16,7 +16,6 @@ import dev.fanout.testkit.simulation.JobCluster.Replica;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
-import java.util.function.IntFunction;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -26,7 +25,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 class ClaimAheadTest {
 
     private static final int THREADS = 4;
-    private static final IntFunction<String> DISTINCT = i -> "e" + i;
 
     @ParameterizedTest(name = "after {0} quick jobs")
     @ValueSource(ints = {0, 300})
@@ -90,7 +88,7 @@ class ClaimAheadTest {
     @CsvSource({"1, 1", "2, 1", "2, 4", "5, 8"})
     void a_job_that_was_only_claimed_ahead_survives_the_kills_of_its_processes(int attempts, int kills) {
         try (JobCluster cluster = new JobCluster(1, THREADS, Settings.defaults().attempts(attempts))) {
-            cluster.enqueue(1_500, DISTINCT);
+            cluster.enqueue(1_500, ClaimAheadTest::distinct);
 
             killRepeatedly(cluster, kills);
             List<Job> called = cluster.calls.stream().map(Call::job).toList();
@@ -107,7 +105,7 @@ class ClaimAheadTest {
     @Test
     void with_two_attempts_a_job_survives_one_crash_before_its_call_and_one_during_it() {
         try (JobCluster cluster = new JobCluster(1, THREADS, Settings.defaults().attempts(2))) {
-            cluster.enqueue(300, DISTINCT);
+            cluster.enqueue(300, ClaimAheadTest::distinct);
             Replica first = cluster.start(THREADS);
             assertThat(cluster.passUntil(ofSeconds(1), () -> first.ahead() > 20))
                     .isTrue();
@@ -131,7 +129,7 @@ class ClaimAheadTest {
     void a_job_that_kills_its_process_becomes_dead_and_the_jobs_behind_it_do_not(int attempts) {
         Job killer = new Job("e200", 1);
         try (JobCluster cluster = new JobCluster(1, 1, Settings.defaults().attempts(attempts))) {
-            cluster.enqueue(400, DISTINCT);
+            cluster.enqueue(400, ClaimAheadTest::distinct);
 
             int kills = 0;
             while (kills <= 2 * attempts) {
@@ -205,7 +203,7 @@ class ClaimAheadTest {
                 }
                 return id.equals("e900") ? Outcome.failed(new IllegalStateException("declined")) : Outcome.applied();
             };
-            cluster.enqueue(1_000, DISTINCT);
+            cluster.enqueue(1_000, ClaimAheadTest::distinct);
 
             killRepeatedly(cluster, kills);
             cluster.start(THREADS);
@@ -223,7 +221,7 @@ class ClaimAheadTest {
     void jobs_that_slow_calls_keep_from_starting_return_without_an_attempt() {
         try (JobCluster cluster = cluster(1)) {
             cluster.callTime = job -> ofMillis(job.entity().endsWith("0") ? 150 : 1);
-            cluster.enqueue(200, DISTINCT);
+            cluster.enqueue(200, ClaimAheadTest::distinct);
 
             cluster.start(1);
 
@@ -236,7 +234,7 @@ class ClaimAheadTest {
     @Test
     void in_flight_limits_manual_claims_alone_and_beside_a_consumer_that_is_ahead() {
         try (JobCluster cluster = cluster(THREADS + 2)) {
-            cluster.enqueue(600, DISTINCT);
+            cluster.enqueue(600, ClaimAheadTest::distinct);
             for (int i = 0; i < 5; i++) {
                 assertThat(cluster.claimManually(100, ofMillis(1))).isEqualTo(THREADS + 2);
             }
@@ -253,7 +251,7 @@ class ClaimAheadTest {
     @Test
     void no_job_that_was_claimed_ahead_starts_once_its_process_has_removed_the_instance() {
         try (JobCluster cluster = cluster(THREADS)) {
-            cluster.enqueue(1_500, DISTINCT);
+            cluster.enqueue(1_500, ClaimAheadTest::distinct);
             Replica replica = cluster.start(THREADS);
             assertThat(cluster.passUntil(ofMinutes(1), () -> replica.ahead() > 100))
                     .isTrue();
@@ -277,7 +275,7 @@ class ClaimAheadTest {
                 }
                 return Outcome.applied();
             };
-            cluster.enqueue(1_500, DISTINCT);
+            cluster.enqueue(1_500, ClaimAheadTest::distinct);
             Replica replica = cluster.start(THREADS);
             assertThat(cluster.passUntil(ofMinutes(1), () -> replica.ahead() > 100))
                     .isTrue();
@@ -289,6 +287,10 @@ class ClaimAheadTest {
                     .isTrue();
             assertThat(unerased).doesNotContain(claimed);
         }
+    }
+
+    private static String distinct(int job) {
+        return "e" + job;
     }
 
     private static JobCluster cluster(int inFlight) {
