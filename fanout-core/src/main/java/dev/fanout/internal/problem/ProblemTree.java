@@ -4,6 +4,7 @@ package dev.fanout.internal.problem;
 import static dev.fanout.internal.problem.ProblemKind.DEAD_NODE;
 import static dev.fanout.internal.problem.ProblemKind.DOCUMENT_DEFINITION;
 import static dev.fanout.internal.problem.ProblemKind.HANDLER_FAILING;
+import static dev.fanout.internal.problem.ProblemKind.LOG_HELD;
 import static dev.fanout.internal.problem.ProblemKind.NO_NODES;
 import static dev.fanout.internal.problem.ProblemKind.PAUSED;
 import static dev.fanout.internal.problem.ProblemKind.RELAY_STUCK;
@@ -75,7 +76,7 @@ public final class ProblemTree {
 
     /** Describes a consequence in one line, with its own cause where that adds to the group's. */
     public static String describe(Problem consequence) {
-        return Stream.of(RETENTION_NEAR, STORE_DOWN, HANDLER_FAILING, UNCONSUMED_QUEUE)
+        return Stream.of(RETENTION_NEAR, LOG_HELD, STORE_DOWN, HANDLER_FAILING, UNCONSUMED_QUEUE)
                         .anyMatch(kind -> kind.is(consequence))
                 ? consequence.summary() + ": " + consequence.cause()
                 : consequence.summary();
@@ -142,7 +143,10 @@ public final class ProblemTree {
                         .findFirst();
             case DOCUMENT_BACKLOG -> obstacle(subject + ".refresher");
             // A queue's instance can fall behind while the queue keeps up.
-            case RETENTION_NEAR -> problem.summary().startsWith(subject + " is") ? obstacle(subject) : Optional.empty();
+            case RETENTION_NEAR, LOG_HELD ->
+                problem.summary().matches("(an )?instance .*\\bof .*")
+                        ? Optional.empty()
+                        : obstacle(subject).or(() -> first(subject, ProblemKind.THROTTLED, ProblemKind.LATE));
             default -> Optional.empty();
         };
     }
@@ -175,9 +179,11 @@ public final class ProblemTree {
 
     /** Returns the problem that stops a child. */
     private Optional<Problem> obstacle(String child) {
-        return Stream.of(PAUSED, UNOWNED, STORE_DOWN, HANDLER_FAILING, STUCK)
-                .flatMap(kind -> find(kind, child).stream())
-                .findFirst();
+        return first(child, PAUSED, UNOWNED, STORE_DOWN, HANDLER_FAILING, STUCK);
+    }
+
+    private Optional<Problem> first(String child, ProblemKind... kinds) {
+        return Stream.of(kinds).flatMap(kind -> find(kind, child).stream()).findFirst();
     }
 
     /** Returns the problem that keeps new events from a stream. Documents can follow each other's streams in a cycle. */

@@ -17,7 +17,7 @@ import picocli.CommandLine.Parameters;
 /** The commands for audits. Without a subcommand, it does what {@code list} or {@code show} does. */
 @Command(
         name = "audit",
-        description = "Show how derived stores differ from the expected values, start a pass, or repair.",
+        description = "Show how derived data differs from the expected values, start a pass, or repair.",
         subcommands = {
             AuditCommands.Listing.class,
             AuditCommands.Show.class,
@@ -140,7 +140,7 @@ final class AuditCommands implements Action {
             Summary reviewed = read(session, name.value);
             if (!reviewed.repairable()) {
                 throw CommandFailure.failed(
-                        "nothing was changed: the audit " + reviewed.name() + " only reads its store",
+                        "nothing was changed: the audit " + reviewed.name() + " only reads its data",
                         "Correct the entries yourself, or implement AuditedStore.repair and canRepair.");
             }
             if (max == null && reviewed.findings() == 0) {
@@ -187,7 +187,7 @@ final class AuditCommands implements Action {
             if (max == null ? confirmation.yes : max < 1 || max > Audit.MAX_REPAIRS) {
                 throw CommandFailure.usage(
                         max == null
-                                ? "--yes needs --max, so that a wrong query cannot empty the store"
+                                ? "--yes needs --max, so that a wrong query cannot delete everything"
                                 : "--max must be from 1 to " + Audit.MAX_REPAIRS,
                         "See: fanout audit repair --help");
             }
@@ -203,7 +203,7 @@ final class AuditCommands implements Action {
             }
             confirmation.require(
                     session,
-                    "check " + reviewed.name() + " again, write the missing and different entries of its store, and"
+                    "check " + reviewed.name() + " again, write the missing and different entries of its data, and"
                             + " delete the excess ones (now " + AuditReport.counts(reviewed)
                             + "). It repairs nothing more once it finds more than " + entries(cap));
             if (max != null) {
@@ -255,7 +255,7 @@ final class AuditCommands implements Action {
             confirmation.require(
                     session,
                     "delete the state and the findings of the audit " + audit.name()
-                            + ". Its store stays as it is. A node that still declares the audit starts it again");
+                            + ". Its data stays as it is. A node that still declares the audit starts it again");
             boolean changed = session.fanout().audits().remove(audit.name());
             return session.succeed(
                     Json.object("audit", audit.name(), "changed", changed), "Removed the audit " + audit.name() + ".");

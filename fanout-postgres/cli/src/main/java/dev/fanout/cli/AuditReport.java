@@ -66,7 +66,7 @@ final class AuditReport {
             lines.add("Add --payloads to see the differing fields.");
         }
         if (audit.findings() > 0 && !audit.repairable()) {
-            lines.add("The audit only reads this store, so correct the entries yourself"
+            lines.add("The audit only reads this data, so correct the entries yourself"
                     + (audit.shadow() ? "." : ", or rebuild the handler."));
         } else if (audit.findings() > 0 && audit.findings() <= Audit.MAX_REPAIRS) {
             lines.add("If the expected values are right, run: "

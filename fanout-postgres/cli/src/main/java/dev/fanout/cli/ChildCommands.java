@@ -19,9 +19,9 @@ final class ChildCommands {
                 child + (changed ? " is now " : " is already ") + state + "." + advice);
     }
 
-    @Command(name = "pause", description = "Stop delivering to a child. It keeps its position.")
+    @Command(name = "pause", description = "Stop delivering to a handler or queue. It keeps its position.")
     static final class Pause implements Action {
-        @Parameters(paramLabel = "CHILD", description = "The child.")
+        @Parameters(paramLabel = "CHILD", description = "The handler or queue.")
         String child = "";
 
         @Override
@@ -32,9 +32,9 @@ final class ChildCommands {
         }
     }
 
-    @Command(name = "resume", description = "Continue delivering to a paused child.")
+    @Command(name = "resume", description = "Continue delivering to a paused handler or queue.")
     static final class Resume implements Action {
-        @Parameters(paramLabel = "CHILD", description = "The child.")
+        @Parameters(paramLabel = "CHILD", description = "The handler or queue.")
         String child = "";
 
         @Override
@@ -47,10 +47,10 @@ final class ChildCommands {
         }
     }
 
-    @Command(name = "delay", description = "Set a child's delay, until a deploy changes the declared one.")
+    @Command(name = "delay", description = "Set a handler's delay, until a deploy changes the declared one.")
     static final class Delay implements Action {
 
-        @Parameters(index = "0", paramLabel = "CHILD", description = "The child.")
+        @Parameters(index = "0", paramLabel = "CHILD", description = "The handler or queue.")
         String child = "";
 
         @Parameters(
@@ -67,9 +67,7 @@ final class ChildCommands {
         public Exit run(Session session) {
             session.requireAttached(child);
             String text = Units.duration(delay);
-            if (session.fanout().children().list().stream()
-                    .anyMatch(stored ->
-                            stored.name().equals(child) && stored.delay().compareTo(delay) > 0)) {
+            if (session.child(child).orElseThrow().stored().delay().compareTo(delay) > 0) {
                 confirmation.require(
                         session,
                         "shorten the delay of " + child + " to " + text + ", and deliver all older events at once");
@@ -89,9 +87,9 @@ final class ChildCommands {
         }
     }
 
-    @Command(name = "detach", description = "Stop a child, and delete its position and its parked events.")
+    @Command(name = "detach", description = "Remove a handler or queue, with its position and parked events.")
     static final class Detach implements Action {
-        @Parameters(paramLabel = "CHILD", description = "The child.")
+        @Parameters(paramLabel = "CHILD", description = "The handler or queue.")
         String child = "";
 
         @Mixin
@@ -99,8 +97,7 @@ final class ChildCommands {
 
         @Override
         public Exit run(Session session) {
-            if (session.fanout().children().list().stream()
-                    .noneMatch(stored -> stored.name().equals(child))) {
+            if (session.child(child).isEmpty()) {
                 throw session.notAttached(child);
             }
             confirmation.require(

@@ -4,18 +4,14 @@ package dev.fanout.cli;
 import dev.fanout.Children;
 import dev.fanout.Inspector;
 import dev.fanout.Status;
-import dev.fanout.internal.problem.PartitionSums;
+import dev.fanout.internal.problem.ChildView;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
 /** The status of one child, summed over its partitions. */
-record ChildStatus(Inspector.Child child, List<Status.Child> partitions) implements PartitionSums {
-
-    String name() {
-        return child.stored().name();
-    }
+record ChildStatus(Inspector.Child child, List<Status.Child> partitions) implements ChildView {
 
     boolean isPaused() {
         return child.stored().state() == Children.State.PAUSED;
@@ -27,14 +23,6 @@ record ChildStatus(Inspector.Child child, List<Status.Child> partitions) impleme
                 .flatMap(partition -> partition.failure().stream())
                 .filter(Status.Failure::current)
                 .max(Comparator.comparing(Status.Failure::at));
-    }
-
-    boolean needsRebuild() {
-        return child.stored().needsRebuild() || partitions.stream().anyMatch(Status.Child::needsRebuild);
-    }
-
-    List<String> owners() {
-        return child.owners().values().stream().distinct().sorted().toList();
     }
 
     Map<String, Object> json() {

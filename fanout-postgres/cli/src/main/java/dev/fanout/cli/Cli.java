@@ -100,7 +100,7 @@ final class Cli {
             case StoreUnavailableException _ ->
                 new CommandFailure(Exit.UNREACHABLE, message, "Repeat the command when the database is available.");
             case UnknownChildException _ ->
-                CommandFailure.failed(message, "The status command lists the attached children.");
+                CommandFailure.failed(message, "The status command lists the handlers and queues.");
             case FanoutException _, IllegalArgumentException _, IllegalStateException _ -> {
                 boolean fromServer = e.getCause() instanceof SQLException;
                 yield CommandFailure.failed(

@@ -153,7 +153,7 @@ final class DocumentCommands {
             if (status.heldDeletions() > 0) {
                 confirmation.require(
                         session,
-                        "delete " + documents(status.heldDeletions()) + " of " + name + " from every derived store; "
+                        "delete " + documents(status.heldDeletions()) + " of " + name + " from every handler's data; "
                                 + name + " has " + documents(status.documents()));
                 confirmed = session.fanout().rebuilds().confirmDocumentDeletions(name, status.heldDeletions());
             }

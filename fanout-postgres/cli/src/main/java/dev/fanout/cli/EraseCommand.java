@@ -55,7 +55,7 @@ final class EraseCommand implements Action {
         }
         return session.succeed(
                 Json.object("tenant", tenant.orDefault(), "entities", entities),
-                "Erased " + Text.entities(entities) + ". The children receive tombstones.");
+                "Erased " + Text.entities(entities) + ". Handlers and queues receive tombstones.");
     }
 
     /** Says what an erasure would remove. Fails if the entity has neither events nor timers. */

@@ -51,7 +51,7 @@ final class HistoryPolicyCommand implements Action {
                 stored.isEmpty()
                         ? stream + " has no history policy: it keeps all events, or follows its parent stream."
                         : stream + " has the history policy " + shown + ". Every event stays for at least the"
-                                + " log's retention, " + Units.duration(retention) + ".");
+                                + " stream's retention, " + Units.duration(retention) + ".");
     }
 
     private static HistoryPolicy parse(String text) {

@@ -37,7 +37,7 @@ final class ParkedCommands {
 
     private static final int CAUSES = 20;
     private static final Duration OWNER_TIMEOUT = Duration.ofMinutes(2);
-    private static final String NEVER_RECEIVES = " then never receives, except in a later rebuild";
+    private static final String NEVER_RECEIVES = " then never receives, except in a later rebuild, and run no fallback";
 
     private static Map<String, Object> json(ParkedEntity parked, ParkedOutlook outlook) {
         return Json.object(
@@ -99,12 +99,12 @@ final class ParkedCommands {
                                 + session.command("parked list", child));
     }
 
-    @Command(name = "list", description = "List the causes, and one child's parked entities, longest parked first.")
+    @Command(name = "list", description = "List the causes, and one handler's parked entities, longest parked first.")
     static final class ListParked implements Action {
         @Parameters(
                 arity = "0..1",
                 paramLabel = "CHILD",
-                description = "The child. Without it, list the causes of all children.")
+                description = "The handler or queue. Without it, list all causes.")
         @Nullable
         String child;
 
@@ -164,7 +164,7 @@ final class ParkedCommands {
         private void validate() {
             boolean paged = cause != null || !from.isEmpty();
             if (child == null && (paged || instance != null)) {
-                throw CommandFailure.usage("--cause, --from and --instance need a CHILD", "Name the child.");
+                throw CommandFailure.usage("--cause, --from and --instance need a CHILD", "Name the handler or queue.");
             }
             if (instance == null ? tenant.given != null : paged) {
                 throw CommandFailure.usage(
@@ -174,7 +174,7 @@ final class ParkedCommands {
         }
 
         private List<String> causes(Session session, List<Map<String, Object>> json) {
-            Table table = new Table("CHILD", "KEY", "ENTITIES", "SINCE", "CAUSE");
+            Table table = new Table("HANDLER/QUEUE", "KEY", "ENTITIES", "SINCE", "CAUSE");
             for (String name : child == null ? session.attached() : List.of(child)) {
                 for (ParkedCause group :
                         EngineAccess.of(session.fanout().children()).parkedCauses(name, CAUSES)) {
@@ -255,7 +255,7 @@ final class ParkedCommands {
 
     @Command(name = "show", description = "Show a parked entity, its full cause and the event that failed.")
     static final class Show implements Action {
-        @Parameters(index = "0", paramLabel = "CHILD", description = "The child.")
+        @Parameters(index = "0", paramLabel = "CHILD", description = "The handler or queue.")
         String child = "";
 
         @Parameters(index = "1", paramLabel = "TYPE", description = "The entity's type.")
@@ -335,12 +335,12 @@ final class ParkedCommands {
 
     @Command(
             name = "discard",
-            description = "Drop parked events, or one failing event. Later events are delivered normally.",
+            description = "Drop parked events, or one failing event. No fallback runs, and later events are delivered.",
             footer = {
                 "%nDrops exactly the events that its question counted. If they have changed, it drops nothing and exits"
-                        + " with code 4. Pause a child that keeps changing them.",
+                        + " with code 4. Pause a handler that keeps changing them.",
                 "%nWith --event-version, it says why and exits with code 4 if the event was not given up. If the event's"
-                        + " call hangs, the JSON has 'pending': restart the process that runs the child."
+                        + " call hangs, the JSON has 'pending': restart the process that runs the handler."
             })
     static final class Discard implements Action {
         @Mixin
@@ -353,7 +353,7 @@ final class ParkedCommands {
                 names = "--event-version",
                 paramLabel = "N",
                 description = "Give up only this event of the entity, whether it is being retried or parked."
-                        + " Waits up to 2 minutes for the node that runs the child.")
+                        + " Waits up to 2 minutes for the node that runs the handler.")
         @Nullable
         Long version;
 
@@ -373,7 +373,7 @@ final class ParkedCommands {
                     .orElseThrow(() -> CommandFailure.failed(
                             "nothing was discarded: the parked events have changed since they were counted",
                             "Run the command again. If they keep changing, pause " + selection.child + " first."));
-            return requested(session, selection.child, "discard", entities, "");
+            return requested(session, selection.child, "discard", entities, "No fallback runs.");
         }
 
         private Exit discardEvent(Session session, String child, EntityRef entity, long number) {
@@ -416,6 +416,7 @@ final class ParkedCommands {
                             ? "Requested the discard of " + event + ". "
                                     + DiscardRefusals.explain(result, child, number)
                             : "Discarded " + event + ". " + child + " continues with the entity's later events."
+                                    + " No fallback runs."
                                     + inRebuild);
         }
     }

@@ -22,7 +22,7 @@ import picocli.CommandLine.Parameters;
 /** The arguments that select what to requeue or discard: one entity, the entities with one cause, or all. */
 final class ParkedSelection {
 
-    @Parameters(index = "0", paramLabel = "CHILD", description = "The child.")
+    @Parameters(index = "0", paramLabel = "CHILD", description = "The handler or queue.")
     String child = "";
 
     @Parameters(index = "1", arity = "0..1", paramLabel = "TYPE", description = "The entity's type.")
@@ -40,7 +40,7 @@ final class ParkedSelection {
     @Nullable
     String cause;
 
-    @Option(names = "--all", description = "Select all of the child's parked entities.")
+    @Option(names = "--all", description = "Select all of its parked entities.")
     boolean all;
 
     @Option(

@@ -86,6 +86,8 @@ final class ProblemReport {
             }
             lines.add("  next:  "
                     + (hasSpecificRemedy(problem) ? inSchema(ProblemKind.nextStep(problem)) : next(problem)));
+            ProblemKind.of(problem.kind())
+                    .ifPresent(kind -> lines.add("  see:   docs/reference/problems.md#" + kind.id()));
             if (!group.consequences().isEmpty()) {
                 lines.add("  consequences:");
             }

@@ -25,7 +25,7 @@ final class RateCommands {
 
     /** Names a limit. */
     static final class Selection {
-        @Parameters(index = "0", paramLabel = "CHILD", description = "The child or queue.")
+        @Parameters(index = "0", paramLabel = "CHILD", description = "The handler or queue.")
         String child = "";
 
         @Option(names = "--rebuild", description = "The limit of the handler's rebuilds.")

@@ -31,7 +31,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** Asks a running node for a rebuild, and follows, cancels or forces it. */
-@Command(name = "rebuild", description = "Rebuild a handler's store from the history, on a running node.")
+@Command(name = "rebuild", description = "Rebuild a handler's data from the history, on a running node.")
 final class RebuildCommand implements Action {
 
     /** Reading the status costs more than reading the progress. */
@@ -50,7 +50,7 @@ final class RebuildCommand implements Action {
 
     @Option(
             names = "--in-place",
-            description = "Empty the store or the handler's tables, and fill them again. Default for other handlers.")
+            description = "Delete the handler's data, and write it again. Default for other handlers.")
     boolean inPlace;
 
     @Option(names = "--drill", description = "Fill a new generation, compare it with the current one, and drop it.")
@@ -283,10 +283,10 @@ final class RebuildCommand implements Action {
         } else if (beside) {
             options.add(Rebuilds.Option.BESIDE);
         } else if (sideEffects) {
-            effects.add("empty the store of " + child + " only if its projection implements reset(), otherwise apply"
+            effects.add("delete the data of " + child + " only if its projection implements reset(), otherwise apply"
                     + " every event again on top of the existing data");
         } else {
-            effects.add("empty the store of " + child + ", which is then incomplete until the rebuild ends");
+            effects.add("delete the data of " + child + ", which is then incomplete until the rebuild ends");
         }
         if (sideEffects) {
             options.add(Rebuilds.Option.SIDE_EFFECTS);
@@ -302,7 +302,7 @@ final class RebuildCommand implements Action {
         }
         if (force) {
             options.add(Rebuilds.Option.FORCE);
-            effects.add("take over and empty the store of " + child + " even if another database writes to it");
+            effects.add("take over and delete the data of " + child + " even if another database writes to it");
         }
         if (!effects.isEmpty()) {
             confirmation.require(session, String.join(", and ", effects));
@@ -334,7 +334,7 @@ final class RebuildCommand implements Action {
         if (rebuilds.latest(child)
                 .filter(last -> !last.state().isOver() && last.form() == Rebuild.Form.IN_PLACE)
                 .isPresent()) {
-            confirmation.require(session, "cancel the rebuild of " + child + " and leave its store incomplete");
+            confirmation.require(session, "cancel the rebuild of " + child + " and leave its data incomplete");
         }
         boolean changed = rebuilds.cancel(child);
         return session.succeed(

@@ -23,7 +23,7 @@ final class ResolveCommand implements Action {
             index = "1",
             arity = "0..1",
             paramLabel = "SUBJECT",
-            description = "The problem's subject, such as a child's name.")
+            description = "The problem's subject, such as a handler's name.")
     @Nullable
     String subject;
 

@@ -19,7 +19,7 @@ final class RestoredCommand implements Action {
         Children<?> children = session.fanout().children();
         confirmation.require(
                 session,
-                "fence all running workers, mark every handler with an external store as needing a rebuild, and let"
+                "fence all running workers, mark every handler with external data as needing a rebuild, and let"
                         + " this database take over its indexes and Redis keys from any other");
         session.fanout().restored();
         List<String> marked = children.list().stream()

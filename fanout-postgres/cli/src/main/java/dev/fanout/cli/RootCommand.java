@@ -50,7 +50,7 @@ import picocli.CommandLine.Option;
         exitCodeList = {
             "0:Success, or healthy",
             "1:Warning; with --strict, also advice",
-            "2:Critical, such as a stuck child",
+            "2:Critical, such as a stuck handler",
             "3:The database is unreachable, or refuses the login",
             "4:The command failed or was refused",
             "5:A destructive command was not confirmed",

@@ -238,7 +238,7 @@ final class Session implements AutoCloseable {
     }
 
     CommandFailure notAttached(String child) {
-        return CommandFailure.failed("no child '" + child + "' is attached", "Attached children: " + attached());
+        return CommandFailure.failed("no handler or queue '" + child + "' is attached", "Attached: " + attached());
     }
 
     /** Returns a command line to paste into a shell. It omits --url, which can hold the password. */

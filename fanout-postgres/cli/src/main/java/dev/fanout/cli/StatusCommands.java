@@ -31,7 +31,7 @@ final class StatusCommands {
 
     @Command(
             name = "status",
-            description = "Report what is wrong, and the lag of each child. Works as a monitoring check.")
+            description = "Report what is wrong, and the lag of each handler and queue. Works as a monitoring check.")
     static final class Once implements Action {
         @Mixin
         Threshold threshold = new Threshold();

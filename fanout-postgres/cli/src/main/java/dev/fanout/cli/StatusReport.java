@@ -8,6 +8,7 @@ import dev.fanout.Queue;
 import dev.fanout.RateLimits;
 import dev.fanout.Rebuild;
 import dev.fanout.Status;
+import dev.fanout.internal.problem.ChildView;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -26,7 +27,7 @@ final class StatusReport {
     private final List<Audits.Summary> audits;
     private final List<Queue.Statistics> queues;
     private final List<RateLimits.Limit> rateLimits;
-    private final List<Rebuild> rebuilds;
+    private final List<String> rebuilds;
     private final ProblemReport problems;
 
     StatusReport(Session session, Status status) {
@@ -45,11 +46,19 @@ final class StatusReport {
         // A rebuild in place has no generation, and is among the problems.
         this.rebuilds = children.stream()
                 .map(ChildStatus::name)
-                .filter(name -> children.stream().anyMatch(other -> other.name().startsWith(name + "@")))
-                .flatMap(name -> session.fanout().rebuilds().latest(name).stream())
-                .filter(rebuild -> !rebuild.state().isOver())
+                .filter(name -> name.contains("@"))
+                .flatMap(copy -> session.fanout().rebuilds().latest(copy.substring(0, copy.indexOf('@'))).stream()
+                        .filter(rebuild -> !rebuild.state().isOver())
+                        .map(rebuild -> describe(rebuild, copy)))
                 .toList();
         this.problems = new ProblemReport(session, topology, status);
+    }
+
+    private static String describe(Rebuild rebuild, String copy) {
+        long total = Math.max(rebuild.examined(), rebuild.total());
+        String text = "Rebuild of %s: %s, %,d of %,d events read. The row %s is the copy that readers do not use.";
+        return String.format(
+                Locale.ROOT, text, rebuild.child(), Text.label(rebuild.state()), rebuild.examined(), total, copy);
     }
 
     Exit exit(boolean strict) {
@@ -60,14 +69,14 @@ final class StatusReport {
     List<String> lines() {
         List<String> lines = new ArrayList<>(problems.lines());
         if (lines.isEmpty()) {
-            lines.add("OK: " + Text.count(children.size(), "child", "children") + " on "
+            lines.add("OK: " + ChildView.count(children) + " on "
                     + Text.count(topology.nodes().size(), "node", "nodes") + ", nothing is stuck or parked"
                     + (audits.isEmpty()
                             ? ""
                             : ", and " + Text.count(audits.size(), "audit has", "audits have") + " no findings"));
         }
-        Table table =
-                new Table("CHILD", "STREAM", "STATE", "BEHIND", "AGE", "APPLIED", "PARKED", "OWNER", "LAST ERROR");
+        Table table = new Table(
+                "HANDLER/QUEUE", "STREAM", "STATE", "BEHIND", "AGE", "APPLIED", "PARKED", "OWNER", "LAST ERROR");
         for (ChildStatus child : children) {
             Status.Lag lag = child.lag();
             table.add(
@@ -93,14 +102,11 @@ final class StatusReport {
                             .orElse(""));
         }
         lines.add("");
-        lines.addAll(table.linesOr("No child is attached."));
-        rebuilds.forEach(rebuild -> lines.add(String.format(
-                Locale.ROOT,
-                "Rebuild of %1$s: %2$s, %3$,d of %4$,d events read. The row %1$s@N is the copy that readers do not use.",
-                rebuild.child(),
-                Text.label(rebuild.state()),
-                rebuild.examined(),
-                Math.max(rebuild.examined(), rebuild.total()))));
+        lines.addAll(table.linesOr("No handler or queue is attached."));
+        if (!children.isEmpty()) {
+            lines.add("APPLIED counts the events handled, or passed to a queue's instances, since it was attached.");
+        }
+        lines.addAll(rebuilds);
         lines.add("");
         if (!queues.isEmpty()) {
             Table items = new Table("QUEUE", "ITEMS", "OLDEST", "DEAD");

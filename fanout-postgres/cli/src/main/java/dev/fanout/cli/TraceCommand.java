@@ -26,12 +26,12 @@ import picocli.CommandLine.Parameters;
         name = "trace",
         description = "Show an entity's events, and what has become of them in each handler and queue.",
         footer = {
-            "%n'pending' means that an event is on its way to the child, 'failing' that the child retries it, and 'paused'"
+            "%n'pending' means that an event is on its way, 'failing' that fanout retries it, and 'paused'"
                     + " that it waits for a resume. For 'parked', NEXT says what follows.",
-            "%n'excluded' means that the child will not receive the latest event: a filter rejected it, it was lost, or it"
-                    + " was published before the child was attached.",
-            "%nA child is 'caught up' if the entity's later events are of types that it does not take. The command"
-                    + " cannot tell that once the child has lost events in that partition.",
+            "%n'excluded' means that the handler will not receive the latest event: a filter rejected it, it was lost, or it"
+                    + " was published before the handler was attached.",
+            "%nA handler is 'caught up' if the entity's later events are of types that it does not take. The command"
+                    + " cannot tell that once the handler has lost events in that partition.",
             "%n'fell back' means that the handler's fallback has handled the latest event, and 'discarded' that you gave it up."
                     + " A queue shows the most urgent state among its instances, or 'no item' if none has taken the event.",
             "%nIn JSON, 'state' is 'excluded' for 'caught up' and 'discarded', and 'applied' once a queue has passed the event"
@@ -84,7 +84,7 @@ final class TraceCommand implements Action {
         long latest = latestVersion(session, entity);
         List<Event> events = lastEvents(session, entity, latest);
 
-        Table children = new Table("CHILD", "STATE", "APPLIED VERSION", "NEXT", "CAUSE");
+        Table children = new Table("HANDLER/QUEUE", "STATE", "APPLIED VERSION", "NEXT", "CAUSE");
         List<Map<String, Object>> deliveries = new ArrayList<>();
         List<String> causes = new ArrayList<>();
         List<DeliveryTrace> traces = DeliveryTrace.read(session.fanout().inspect(), entity);
@@ -146,7 +146,7 @@ final class TraceCommand implements Action {
         lines.addAll(children.linesOr(
                 events.isEmpty()
                         ? "No delivery is known, because its events are gone."
-                        : "Its events reach no child."));
+                        : "Its events reach no handler or queue."));
         lines.addAll(causes);
         lines.add("");
         lines.addAll(history.linesOr("Its events were pruned."));
@@ -190,7 +190,7 @@ final class TraceCommand implements Action {
     }
 
     private List<String> outcomeLines(List<DeliveryTrace> traces, long latest) {
-        Table table = new Table("VERSION", "CHILD", "INSTANCE", "OUTCOME", "AT", "CAUSE");
+        Table table = new Table("VERSION", "HANDLER/QUEUE", "INSTANCE", "OUTCOME", "AT", "CAUSE");
         for (DeliveryTrace trace : traces) {
             for (EventOutcome one : shown(trace, latest)) {
                 table.add(

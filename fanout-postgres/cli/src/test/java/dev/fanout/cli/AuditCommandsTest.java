@@ -69,9 +69,9 @@ class AuditCommandsTest {
         run("audit run index --timeout 60s").exits(2);
 
         assertThat(run("audit show index").exits(2).out() + run("status --json").out())
-                .contains("only reads this store")
+                .contains("only reads this data")
                 .doesNotContain("audit repair");
-        assertThat(run("audit repair index --max 1 --yes").exits(4).err()).contains("only reads its store");
+        assertThat(run("audit repair index --max 1 --yes").exits(4).err()).contains("only reads its data");
     }
 
     @Test

@@ -275,7 +275,7 @@ class CommandsTest {
 
         Run.answering("y\n", environment, "detach", "search").exits(0);
         assertThat(app.fanout.children().list().get(1).state()).isEqualTo(Children.State.DETACHED);
-        assertThat(run("resume search").exits(4).err()).contains("no child 'search' is attached", "[hooks]");
+        assertThat(run("resume search").exits(4).err()).contains("no handler or queue 'search' is attached", "[hooks]");
     }
 
     @Test

@@ -33,6 +33,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.postgresql.ds.PGSimpleDataSource;
 
 /** The status, the doctor and the console show one problem per cause, with the same consequences and severities. */
@@ -190,6 +192,37 @@ class ConsequencesTest {
                         "critical forward is failing",
                         "- warning hooks waits for forward",
                         "- warning onward waits for forward"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"paused", "store_down"})
+    void a_handler_that_holds_expired_events_is_one_problem_except_in_json(String kind) throws Exception {
+        Fanout<Connection> node = start(orders("a", database.pool(6))
+                .child("mail", c -> c.of("orders").projection(_ -> Outcome.retry(Duration.ofHours(1)))));
+        if (kind.equals("paused")) {
+            pause(node, "mail");
+        }
+        append(node);
+        eventually(() -> database.number("select count(*) from fanout.log") == 1);
+        database.execute("update fanout.log set committed_at = committed_at - interval '30 days'");
+
+        await().atMost(Duration.ofSeconds(60))
+                .untilAsserted(() -> assertThat(json())
+                        .map(problem -> problem.split(" ", -1)[1])
+                        .containsExactly(kind, "log_held"));
+        String text = run("status").out();
+        assertThat(find("(?m)^(CRITICAL|WARNING): ", text)).as(text).hasSize(1);
+        assertThat(text).contains("  see:   docs/reference/problems.md#" + kind + "\n  consequences:\n    warning ");
+    }
+
+    @Test
+    void the_status_says_handler_and_queue_and_explains_its_column_applied() {
+        start(shop());
+
+        await().atMost(Duration.ofSeconds(30))
+                .untilAsserted(() -> assertThat(run("status").out())
+                        .startsWith("OK: 1 handler, 1 queue and 2 child streams on 1 node")
+                        .contains("\nHANDLER/QUEUE  STREAM", "\nAPPLIED counts the events"));
     }
 
     @Test

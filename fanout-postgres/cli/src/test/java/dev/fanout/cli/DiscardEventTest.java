@@ -257,7 +257,8 @@ class DiscardEventTest {
     private static void followStatus(String child) throws Exception {
         String command = "parked discard " + child + " strict 1 --event-version 1";
         eventually(() -> run("status").out().contains("`fanout " + command + "`"));
-        assertThat(run(command).exits(5).err()).contains("never receives, except in a later rebuild");
+        assertThat(run(command).exits(5).err())
+                .contains("never receives, except in a later rebuild, and run no fallback");
         run(command + " --yes").exits(0);
         eventually(() -> APPLIED.remove("strict2"));
         eventually(() ->

@@ -123,7 +123,9 @@ class RebuildTablesTest {
     void a_rebuild_shows_in_the_status_and_can_start_again_right_after_a_cancel() {
         database.execute("insert into sale select 'other ' || generate_series(1, 8)");
         assertThat(run("rebuild", "revenue", "--yes").out()).contains("Rebuild of revenue: switch blocked after");
-        assertThat(run("status").out()).contains("Rebuild of revenue: filling, 2 of 2 events read");
+        assertThat(run("status").out())
+                .contains("Rebuild of revenue: filling, 2 of 2 events read")
+                .containsPattern("(?sm)^(revenue@\\d+) .*The row \\1 is the copy");
 
         run("rebuild", "--cancel", "revenue", "--yes").exits(0);
         database.execute("delete from sale where id like 'other%'");

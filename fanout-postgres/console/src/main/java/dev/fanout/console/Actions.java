@@ -12,6 +12,7 @@ import dev.fanout.internal.text.Units;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -52,8 +53,8 @@ final class Actions {
             case "resume" -> onChild("", null, Result.RESUMED, () -> count(children.resume(child())));
             case "rebuild" -> rebuild();
             case "cancel-rebuild" -> cancelRebuild();
-            case "force-switch" -> forceSwitch();
-            case "accept-fewer-rows" -> acceptFewerRows();
+            case "force-switch" -> switchAnyway("Force the switch", " of ", rebuilds::forceSwitch);
+            case "accept-fewer-rows" -> switchAnyway("Accept fewer rows", " for ", rebuilds::acceptFewerRows);
             case "requeue-dead", "discard-dead" -> new DeadItemActions(name, exchange, child()).parse();
             case "requeue-parked", "pause-instance", "resume-instance", "retry-instance" ->
                 new QueueActions(name, exchange, child()).parse();
@@ -92,8 +93,9 @@ final class Actions {
         }
         Page confirmation = confirmation(
                 "Discard one event of " + child + "?",
-                "This discards version " + version + " of the entity " + entity + ". The child " + child
-                        + " will not receive it unless you rebuild it, and continues with the entity's later events.",
+                "This discards version " + version + " of the entity " + entity + ". " + child
+                        + " will not receive it unless you rebuild it, and continues with the entity's later events."
+                        + " No fallback runs for it.",
                 "Discard");
         confirmation.with("url", exchange.url("/actions/" + name, target(child, entity, version)));
         return onChild(Action.fields(entity) + " version=" + version, confirmation, Result.EVENT_DISCARDED, () -> {
@@ -184,7 +186,7 @@ final class Actions {
         String child = child();
         Page confirmation = confirmation(
                 "Cancel the rebuild of " + child + "?",
-                "Cancelling a rebuild in place leaves the store incomplete until the next rebuild. Cancelling a"
+                "Cancelling a rebuild in place leaves the handler's data incomplete until the next rebuild. Cancelling a"
                         + " blue/green rebuild or a drill leaves the handler unchanged.",
                 "Cancel the rebuild");
         return onChild("", confirmation, Result.CANCELLED, () -> count(rebuilds.cancel(child)));
@@ -197,29 +199,14 @@ final class Actions {
                 .collect(Collectors.joining("\n"));
     }
 
-    private Action acceptFewerRows() {
-        String child = child();
-        Page confirmation = confirmation(
-                "Accept fewer rows for " + child + "?",
-                "The rows of the copies replace all live rows, and any that the copies lack are lost. This cannot be undone.",
-                "Accept fewer rows");
-        confirmation.with("example", rowCounts(child));
-        return onChild("", confirmation, Result.FORCED, () -> count(rebuilds.acceptFewerRows(child)));
-    }
-
-    private Action forceSwitch() {
+    private Action switchAnyway(String label, String preposition, Predicate<String> change) {
         String child = child();
         String counts = rowCounts(child);
-        Page confirmation = confirmation(
-                "Force the switch of " + child + "?",
-                (counts.isEmpty()
-                                ? "Readers switch to the new generation although it lacks entities or rows, and the current"
-                                        + " generation is dropped."
-                                : "The rows of the copies replace all live rows, and any that the copies lack are lost.")
-                        + " This cannot be undone.",
-                "Force the switch");
-        confirmation.with("example", counts);
-        return onChild("", confirmation, Result.FORCED, () -> count(rebuilds.forceSwitch(child)));
+        String effect = counts.isEmpty()
+                ? "Readers switch to the new generation although it lacks entities or rows, and the current generation is dropped."
+                : "The rows of the copies replace all live rows, and any that the copies lack are lost.";
+        Page confirmation = confirmation(label + preposition + child + "?", effect + " This cannot be undone.", label);
+        return onChild("", confirmation.with("example", counts), Result.FORCED, () -> count(change.test(child)));
     }
 
     private Action onChild(String target, @Nullable Page confirmation, Result result, Supplier<Long> change) {

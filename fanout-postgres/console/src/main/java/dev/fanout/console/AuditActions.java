@@ -29,14 +29,14 @@ final class AuditActions {
     /** The confirmation page passes on the numbers that it showed. Their sum is the cap of the repair. */
     Action repair() {
         if (!audit.repairable()) {
-            throw Refusal.conflict("The audit only reads this store. Correct the entries yourself.");
+            throw Refusal.conflict("The audit only reads this data. Correct the entries yourself.");
         }
         if (audit.findings() == 0) {
             return action(" max=0", null, Result.REPAIR_REQUESTED, () -> 0L);
         }
         if (audit.findings() > Audit.MAX_REPAIRS) {
             throw Refusal.conflict(
-                    "A repair covers at most " + entries(Audit.MAX_REPAIRS) + ". Rebuild the store instead.");
+                    "A repair covers at most " + entries(Audit.MAX_REPAIRS) + ". Rebuild the handler instead.");
         }
         long missing = exchange.number("missing", 0);
         long different = exchange.number("different", 0);
@@ -64,7 +64,7 @@ final class AuditActions {
                 Long.toString(audit.different()),
                 "excess",
                 Long.toString(audit.excess()));
-        String warning = "A node checks the store again, writes the missing and different entries (now "
+        String warning = "A node checks the data again, writes the missing and different entries (now "
                 + Formats.number(audit.missing()) + " and " + Formats.number(audit.different())
                 + "), and deletes the excess ones (now " + Formats.number(audit.excess())
                 + "). It repairs nothing more once it finds more than " + entries(audit.findings())

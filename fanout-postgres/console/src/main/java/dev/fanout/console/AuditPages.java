@@ -8,19 +8,9 @@ import dev.fanout.Audits.State;
 import dev.fanout.Audits.Summary;
 import dev.fanout.Status;
 import java.util.List;
-import java.util.Set;
 
 /** The list of audits, and the page of one with its findings. */
 final class AuditPages {
-
-    /** The kinds of problems whose subject is an audit. */
-    static final Set<String> PROBLEM_KINDS = Set.of(
-            "audit_findings",
-            "audit_failing",
-            "audit_stopped",
-            "audit_overdue",
-            "audit_repair_refused",
-            "audit_incomplete");
 
     private static final int MAX_ROWS = 100;
 
@@ -34,9 +24,14 @@ final class AuditPages {
     private AuditPages(Exchange exchange, Snapshot snapshot, Summary audit) {
         this.exchange = exchange;
         this.audit = audit;
-        problems = snapshot.status().problems().stream()
-                .filter(problem -> problem.subject().equals(audit.name()) && PROBLEM_KINDS.contains(problem.kind()))
+        problems = snapshot.problemsOf(audit.name()).stream()
+                .filter(AuditPages::isOfAudit)
                 .toList();
+    }
+
+    /** Returns whether a problem's subject is an audit. An application's own kind can have any name. */
+    static boolean isOfAudit(Status.Problem problem) {
+        return problem.kind().matches("audit_(findings|failing|stopped|overdue|repair_refused|incomplete)");
     }
 
     static Page show(Exchange exchange, Snapshot snapshot) {
@@ -105,23 +100,18 @@ final class AuditPages {
     private Page page() {
         String name = audit.name();
         List<Finding> findings = exchange.fanout().audits().findings(name, MAX_ROWS);
+        boolean offered = audit.repairable() && audit.findings() <= Audit.MAX_REPAIRS;
         Model model = summary()
                 .with("activity", activity())
                 .with("childUrl", audit.shadow() ? "" : exchange.childUrl(name))
-                .withRows("problems", problems, Problems::model)
+                .withRows("problems", problems, problem -> Problems.model(exchange, problem))
                 .withRows("findings", findings, this::row)
                 .with("total", audit.findings())
                 .with("cutAt", audit.findings() > findings.size() ? findings.size() : 0)
                 .with("fieldsShown", exchange.showPayloads())
                 .with("run", exchange.button("Start a pass", "run-audit", "audit", name))
-                .with(
-                        "repairLimit",
-                        audit.repairable() && audit.findings() > Audit.MAX_REPAIRS ? (long) Audit.MAX_REPAIRS : 0)
-                .with(
-                        "repair",
-                        audit.repairable() && audit.findings() <= Audit.MAX_REPAIRS
-                                ? exchange.button("Repair", "repair-audit", "audit", name)
-                                : null);
+                .with("repairLimit", audit.repairable() && !offered ? (long) Audit.MAX_REPAIRS : 0)
+                .with("repair", offered ? exchange.button("Repair", "repair-audit", "audit", name) : null);
         return new Page("audit", name, 2, model);
     }
 
@@ -137,20 +127,16 @@ final class AuditPages {
 
     private Model row(Finding finding) {
         String key = Formats.shortened(finding.key(), MAX_CHARS);
-        // The keys of a JSON object can be personal data.
-        List<String> fields = exchange.showPayloads() ? finding.fields() : List.of();
+        List<String> fields = finding.fields().stream()
+                .map(field -> Formats.shortened(field, MAX_CHARS))
+                .toList();
         return new Model()
                 .with("rowKey", key + " " + finding.key().hashCode())
                 .with("key", key)
                 .with("kind", Formats.label(finding.kind()))
                 .with("entity", finding.entity().map(exchange::entityLink))
                 .with("at", Formats.time(finding.foundAt()))
-                .with(
-                        "fields",
-                        String.join(
-                                ", ",
-                                fields.stream()
-                                        .map(field -> Formats.shortened(field, MAX_CHARS))
-                                        .toList()));
+                // The keys of a JSON object can be personal data.
+                .with("fields", exchange.showPayloads() ? String.join(", ", fields) : "");
     }
 }

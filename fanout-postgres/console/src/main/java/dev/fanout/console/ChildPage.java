@@ -16,7 +16,6 @@ import dev.fanout.internal.store.FailureFacts;
 import dev.fanout.internal.store.ParkedCause;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -43,6 +42,11 @@ final class ChildPage {
 
     private Page page(Snapshot snapshot) {
         List<Status.Problem> problems = snapshot.problemsOf(name);
+        // The sections on parked entities and the rebuild show the problems that link to them.
+        List<Model> rows = snapshot.groupsOf(name).stream()
+                .filter(group -> !group.cause().kind().matches("parked_events|rebuilding"))
+                .map(group -> Problems.grouped(group, problem -> Problems.model(exchange, problem)))
+                .toList();
         boolean attached = !child.is(Children.State.DETACHED);
         Children.Child stored = child.child().stored();
         Model model = new Model()
@@ -57,14 +61,7 @@ final class ChildPage {
                         "queueUrl",
                         child.child().kind() == Inspector.Kind.QUEUE ? exchange.url("/queues", "name", name) : "")
                 .with("toggle", attached && !child.isNewGeneration() ? toggle() : null)
-                // The sections on parked entities and the rebuild show the problems that link to them.
-                .withList(
-                        "problems",
-                        problems.stream()
-                                .filter(problem ->
-                                        !Set.of("parked_events", "rebuilding").contains(problem.kind()))
-                                .map(Problems::model)
-                                .toList())
+                .withList("problems", rows)
                 .with("lag", child.lag().events())
                 .with("rawLag", Long.toString(child.lag().events()))
                 .with("lagUnit", child.lag().events() == 1 ? "event" : "events")
@@ -72,8 +69,8 @@ final class ChildPage {
                 .with("age", child.lag().age())
                 .with("parked", child.parked())
                 .with("discarded", child.sum(Status.Child::discarded))
-                .with("owners", child.owners())
-                .with("ownerCount", Set.copyOf(child.child().owners().values()).size())
+                .with("owners", String.join(", ", child.owners()))
+                .with("ownerCount", child.owners().size())
                 .with(
                         "failure",
                         child.lastFailure()
@@ -165,20 +162,8 @@ final class ChildPage {
                 .with("firstUrl", from.isEmpty() ? "" : pageUrl(cause, ""))
                 .with("nextUrl", page.next().map(next -> pageUrl(cause, next)))
                 .with("paged", !from.isEmpty() || page.next().isPresent())
-                .with(
-                        "requeueAll",
-                        withId(
-                                "requeue-all",
-                                exchange.bulkButton("Requeue all", "requeue", "child", name, "scope", "all")))
-                .with(
-                        "discardAll",
-                        withId(
-                                "discard-all",
-                                exchange.button("Discard all…", "discard", "child", name, "scope", "all")));
-    }
-
-    private static @Nullable Model withId(String id, @Nullable Model button) {
-        return button == null ? null : button.with("buttonId", id);
+                .with("requeueAll", exchange.bulkButton("Requeue all", "requeue", "child", name, "scope", "all"))
+                .with("discardAll", exchange.button("Discard all…", "discard", "child", name, "scope", "all"));
     }
 
     private String pageUrl(String cause, String from) {

@@ -4,9 +4,8 @@ package dev.fanout.console;
 import dev.fanout.Children;
 import dev.fanout.Inspector;
 import dev.fanout.Status;
-import dev.fanout.internal.problem.PartitionSums;
+import dev.fanout.internal.problem.ChildView;
 import java.util.List;
-import java.util.TreeSet;
 
 /**
  * A child with the status of its partitions.
@@ -14,15 +13,11 @@ import java.util.TreeSet;
  * @param child what is stored about the child
  * @param partitions empty if the child is detached
  */
-record ChildSummary(Inspector.Child child, List<Status.Child> partitions) implements PartitionSums {
+record ChildSummary(Inspector.Child child, List<Status.Child> partitions) implements ChildView {
 
     /** Removes the suffix of a blue/green rebuild's new generation. */
     static String declaredName(String name) {
         return name.replaceFirst("@[0-9]+$", "");
-    }
-
-    String name() {
-        return child.stored().name();
     }
 
     boolean isNewGeneration() {
@@ -33,23 +28,7 @@ record ChildSummary(Inspector.Child child, List<Status.Child> partitions) implem
         return child.stored().state() == state;
     }
 
-    String kind() {
-        return switch (child.kind()) {
-            case QUEUE -> "queue";
-            case STREAM -> "child stream";
-            case PROJECTION, TRANSACTIONAL -> "handler";
-        };
-    }
-
     long parked() {
         return sum(Status.Child::parked);
-    }
-
-    boolean needsRebuild() {
-        return child.stored().needsRebuild() || partitions.stream().anyMatch(Status.Child::needsRebuild);
-    }
-
-    String owners() {
-        return String.join(", ", new TreeSet<>(child.owners().values()));
     }
 }

@@ -70,7 +70,7 @@ final class DocumentActions {
                 "Delete " + Formats.count(held, "document", "documents") + " of " + status.name() + "?",
                 "The query no longer returns " + Formats.number(held) + " of "
                         + Formats.count(status.documents(), "document", "documents")
-                        + ". This deletes them from every derived store. If the query is wrong, correct it instead.",
+                        + ". This deletes them from every handler's data. If the query is wrong, correct it instead.",
                 "Delete",
                 "deletions",
                 Long.toString(held));

@@ -10,7 +10,6 @@ import dev.fanout.internal.bridge.EngineAccess;
 import dev.fanout.internal.store.DocumentFailure;
 import dev.fanout.internal.store.DocumentWatch;
 import dev.fanout.internal.text.Units;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
 
@@ -25,13 +24,13 @@ final class DocumentPages {
     private final Exchange exchange;
     private final Snapshot snapshot;
     private final DocumentStatus status;
-    private final List<Status.Problem> problems = new ArrayList<>();
+    private final List<Status.Problem> problems;
 
     private DocumentPages(Exchange exchange, Snapshot snapshot, DocumentStatus status) {
         this.exchange = exchange;
         this.snapshot = snapshot;
         this.status = status;
-        findProblems();
+        problems = findProblems();
     }
 
     static Page show(Exchange exchange, Snapshot snapshot) {
@@ -54,14 +53,14 @@ final class DocumentPages {
     }
 
     /** Collects the definition's own problems, and those of the children that resolve and refresh its documents. */
-    private void findProblems() {
+    private List<Status.Problem> findProblems() {
         String name = status.name();
-        snapshot.problems().stream()
+        return snapshot.problems().stream()
                 .filter(problem -> isOwn(problem)
                         || problem.subject().equals(name + ".resolver")
                         || problem.subject().equals(name + ".refresher")
                         || problem.subject().startsWith(name + ".from."))
-                .forEach(problems::add);
+                .toList();
     }
 
     private boolean isOwn(Status.Problem problem) {
@@ -111,7 +110,9 @@ final class DocumentPages {
                 .withRows(
                         "problems",
                         problems,
-                        problem -> isOwn(problem) ? Problems.model(problem) : Problems.linked(exchange, problem))
+                        problem -> isOwn(problem)
+                                ? Problems.model(exchange, problem)
+                                : Problems.linked(exchange, snapshot, problem))
                 .withRows("refreshes", inspector.documentRefreshes(name, MAX_ROWS), this::row)
                 .withRows("failures", EngineAccess.of(inspector).documentFailures(name, MAX_ROWS), this::row)
                 .withRows("watches", watches, this::row)
@@ -140,18 +141,13 @@ final class DocumentPages {
                 .with("columns", String.join(", ", watch.columns()))
                 .with("lookup", watch.lookup().map(String::strip))
                 .with("refreshesAll", watch.refreshesAll())
-                .with(
-                        "unindexed",
-                        watch.missingIndexes().isEmpty()
-                                ? null
-                                : new Model()
-                                        .with(
-                                                "badge",
-                                                Badge.warn("Lacks an index").model()));
+                .with("unindexed", !watch.missingIndexes().isEmpty())
+                .with("badge", Badge.warn("Lacks an index").model());
     }
 
     private Model row(DocumentRefresh refresh) {
         String number = Long.toString(refresh.number());
+        String[] target = {"definition", status.name(), "refresh", number};
         Badge badge = switch (refresh.state()) {
             case "held" -> Badge.bad("Held");
             case "running" -> Badge.info("Running");
@@ -167,33 +163,18 @@ final class DocumentPages {
                 .with("held", refresh.heldDeletions())
                 .with("at", Formats.time(refresh.requestedAt()))
                 .with("error", refresh.error())
-                .with(
-                        "cancel",
-                        refresh.isCancellable()
-                                ? exchange.button(
-                                        "Cancel", "cancel-refresh", "definition", status.name(), "refresh", number)
-                                : null);
+                .with("cancel", refresh.isCancellable() ? exchange.button("Cancel", "cancel-refresh", target) : null);
     }
 
     private Model row(DocumentFailure failure) {
         String id = failure.id();
+        boolean fits = !id.isEmpty() && id.length() <= MAX_ID_CHARS;
+        String[] target = {"definition", status.name(), "scope", "id", "id", id};
         return new Model()
                 .with("id", Formats.shortened(id, MAX_ID_CHARS))
                 .with("cause", failure.cause())
                 .with("attempts", failure.attempts())
                 .with("at", Formats.time(failure.failedAt()))
-                .with(
-                        "retry",
-                        id.isEmpty() || id.length() > MAX_ID_CHARS
-                                ? null
-                                : exchange.button(
-                                        "Refresh",
-                                        "refresh-documents",
-                                        "definition",
-                                        status.name(),
-                                        "scope",
-                                        "id",
-                                        "id",
-                                        id));
+                .with("retry", fits ? exchange.button("Refresh", "refresh-documents", target) : null);
     }
 }

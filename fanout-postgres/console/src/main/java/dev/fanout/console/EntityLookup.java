@@ -7,11 +7,16 @@ import dev.fanout.internal.store.History;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /** Finds the entity that an operator has typed or pasted, and shows its {@link EntityPage}. */
 final class EntityLookup {
 
     private static final int TENANTS_SHOWN = 20;
+
+    /** The form of {@link EntityRef#toString()}, which problems and commands print. */
+    private static final Pattern PRINTED = Pattern.compile("((?:[^/\\\\]|\\\\.)++)/((?:[^/\\\\]|\\\\.)++)/(.+)");
 
     private EntityLookup() {}
 
@@ -21,10 +26,15 @@ final class EntityLookup {
         }
         Map<String, String> trimmed = new HashMap<>(typed.request().parameters());
         List.of("tenant", "type", "id").forEach(name -> trimmed.put(name, typed.trimmed(name)));
-        // An id may begin or end with a space, so an exact match comes first.
-        Exchange exchange = exists(typed) ? typed : typed.with(trimmed);
+        Matcher printed = PRINTED.matcher(typed.trimmed(typed.trimmed("id").isEmpty() ? "type" : "id"));
+        Exchange plain = typed.with(trimmed);
+        Exchange parsed = printed.matches() ? typed.with(parts(printed)) : plain;
+        // An id may begin or end with a space, or look like an entity's name, so an exact match comes first.
+        boolean isPlain =
+                !typed.trimmed("type").isEmpty() && !typed.trimmed("id").isEmpty() && !exists(parsed);
+        Exchange exchange = exists(typed) ? typed : (isPlain || exists(plain)) ? plain : parsed;
         if (exchange.optional("type").isEmpty() || exchange.optional("id").isEmpty()) {
-            throw Refusal.invalid("Fill in both Type and Id.");
+            throw Refusal.invalid("Fill in both Type and Id. Or enter an Id such as default/order/42.");
         }
         Page page = EntityPage.show(exchange, snapshot);
         if (Boolean.TRUE.equals(page.model().get("found"))) {
@@ -43,6 +53,11 @@ final class EntityLookup {
                 .with("allTenants", tenants.complete());
         // The search visits every tenant, so the page refreshes less often.
         return new Page(page.template(), page.title(), 10, page.model());
+    }
+
+    private static Map<String, String> parts(Matcher printed) {
+        String tenant = printed.group(1).replaceAll("\\\\(.)", "$1");
+        return Map.of("tenant", tenant, "type", printed.group(2).replaceAll("\\\\(.)", "$1"), "id", printed.group(3));
     }
 
     private static boolean exists(Exchange exchange) {

@@ -180,7 +180,6 @@ record Exchange(
                 ? new Model()
                         .with("label", label)
                         .with("action", action)
-                        .with("buttonId", "")
                         .with("bounded", false)
                         .with("url", url("/actions/" + action, target))
                 : null;

@@ -8,6 +8,7 @@ import dev.fanout.Rebuild;
 import dev.fanout.Status;
 import dev.fanout.UnknownChildException;
 import dev.fanout.internal.bridge.EngineAccess;
+import dev.fanout.internal.problem.ChildView;
 import dev.fanout.internal.problem.ProblemKind;
 import dev.fanout.internal.store.TableSize;
 import dev.fanout.internal.text.Units;
@@ -52,7 +53,8 @@ final class OverviewPage {
 
     private Page page() {
         List<Model> problems = snapshot.groups().stream()
-                .map(group -> Problems.linked(exchange, group).with("longestParked", longestParked(group.cause())))
+                .map(group -> Problems.grouped(group, problem -> Problems.linked(exchange, snapshot, problem))
+                        .with("longestParked", longestParked(group.cause())))
                 .toList();
         int shown = Math.min(problems.size(), PROBLEMS_SHOWN);
         buildTree();
@@ -60,7 +62,6 @@ final class OverviewPage {
         long lag = snapshot.status().waiting()
                 + children.stream().mapToLong(child -> child.lag().events()).sum();
         long parked = children.stream().mapToLong(ChildSummary::parked).sum();
-        long parkedIn = children.stream().filter(child -> child.parked() > 0).count();
         Model model = new Model()
                 .withList("problems", problems.subList(0, shown))
                 .withList("moreProblems", problems.subList(shown, problems.size()))
@@ -71,7 +72,11 @@ final class OverviewPage {
                 .with("lagUnit", lag == 1 ? "event" : "events")
                 .with("parked", parked)
                 .with("parkedUnit", parked == 1 ? "event" : "events")
-                .with("parkedIn", Formats.count(parkedIn, "child", "children"))
+                .with(
+                        "parkedIn",
+                        ChildView.count(children.stream()
+                                .filter(child -> child.parked() > 0)
+                                .toList()))
                 .with("nodes", snapshot.topology().nodes().size())
                 .with(
                         "nodeNames",
@@ -82,7 +87,7 @@ final class OverviewPage {
                 .with(
                         "size",
                         Formats.count(snapshot.topology().streams().size(), "stream", "streams") + ", "
-                                + Formats.count(children.size(), "child", "children"))
+                                + ChildView.count(children))
                 .withList("audits", AuditPages.rows(exchange, snapshot))
                 .withList("rebuilds", rebuilds)
                 .withList("rows", rows);
@@ -134,7 +139,7 @@ final class OverviewPage {
                 .with("depth", Math.min(depth, MAX_DEPTH))
                 .with("partitions", Formats.count(stream.partitions(), "partition", "partitions"))
                 .with("retention", stream.retention())
-                .with("lane", depth == 0 ? "lane " + stream.lane() : "")
+                .with("lane", depth == 0 ? stream.lane() : 0)
                 .with("types", String.join(", ", new TreeSet<>(stream.entityTypes()))));
         for (ChildSummary child : readers) {
             Optional<Rebuild> rebuild = RebuildCard.filling(exchange, child);
@@ -151,7 +156,7 @@ final class OverviewPage {
                     .with("age", child.lag().events() == 0 ? "–" : child.lag().age())
                     .with("applied", Long.toString(RebuildCard.applied(child, rebuild)))
                     .with("parked", child.parked())
-                    .with("owners", child.owners()));
+                    .with("owners", String.join(", ", child.owners())));
             child.child().target().ifPresent(target -> addStream(target, depth + 2));
         }
     }

@@ -113,8 +113,8 @@ final class ParkedActions {
     private Page confirmation(ParkedReview review) {
         String warning = "This discards " + Formats.count(review.events(), "parked event", "parked events") + " of "
                 + (entity != null ? "the entity " + entity : Formats.entities(review.entities())) + ". " + child
-                + " will not receive them unless you rebuild it. Nothing that is parked from now on is discarded."
-                + " It covers these messages:";
+                + " will not receive them unless you rebuild it, and no fallback runs for them."
+                + " Nothing that is parked from now on is discarded. It covers these messages:";
         return confirmation(
                 "Discard parked events of " + child + "?",
                 warning,

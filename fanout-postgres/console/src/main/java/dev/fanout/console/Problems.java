@@ -2,24 +2,29 @@
 package dev.fanout.console;
 
 import dev.fanout.Children;
+import dev.fanout.EntityRef;
 import dev.fanout.Status;
 import dev.fanout.Status.Problem;
+import dev.fanout.internal.problem.ProblemKind;
 import dev.fanout.internal.problem.ProblemTree;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
-import java.util.stream.IntStream;
+import java.util.function.Function;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /** Shows a problem with a badge, and with a link to the page that has the fix. */
 final class Problems {
 
-    /** The kinds of problems whose details are on the page of a documents definition. */
-    private static final Set<String> DOCUMENT_KINDS =
-            Set.of("document_failed", "document_deletions", "document_refresh", "document_backlog");
-
     /** A longer list of consequences starts collapsed. */
     private static final int CONSEQUENCES_SHOWN = 10;
 
-    private record Link(String label, String url) {}
+    /** Matches a command of {@code RemedyText.entityCommand}, in which W is a shell word without escaped bytes. */
+    private static final Pattern ON_EVENT = Pattern.compile(
+            "fanout (retry|parked discard(?=.* --event-version )) W W W(?: --event-version (\\d{1,18}))?(?: --tenant=W)?"
+                    .replace("W", "((?:[\\w@%+:,./-]|'[^']*'|\\\\')++)"));
 
     private Problems() {}
 
@@ -83,79 +88,123 @@ final class Problems {
         return error ? Badge.bad(label) : Badge.warn(label);
     }
 
-    /** Returns the values of the template {@code problem}, without a link. */
-    static Model model(Problem problem) {
+    /** Returns the values of the template {@code problem}, without a link to the subject's page. */
+    static Model model(Exchange exchange, Problem problem) {
+        boolean known = ProblemKind.of(problem.kind()).isPresent();
         return new Model()
                 .with("key", problem.kind() + " " + problem.subject())
                 .with("badge", badge(problem).model())
                 .with("title", problem.summary())
                 .with("cause", Formats.shortened(problem.cause(), 500))
-                .withList("remedy", parts(problem.remedy()))
+                .with("loss", ProblemKind.loss(problem))
+                .withList(
+                        "remedy",
+                        parts(ProblemKind.nextStep(problem), command -> button(exchange, problem.subject(), command)))
+                .with("kind", problem.kind())
+                .with("entryUrl", known ? exchange.url("/problem", "kind", problem.kind()) : "")
                 .withList("consequences", List.of())
                 .with("fix", "")
                 .with("url", "");
     }
 
-    /** Splits a remedy into prose and the commands that it quotes in backticks. */
-    private static List<Model> parts(String remedy) {
-        String[] parts = remedy.split("`", -1);
-        return IntStream.range(0, parts.length)
-                .mapToObj(i -> new Model().with("text", parts[i]).with("command", i % 2 == 1))
-                .toList();
+    /** Shows a kind's entry in the manual. The console has a copy, because it links to no other host. */
+    static Page entry(Exchange exchange) {
+        ProblemKind kind = ProblemKind.of(exchange.required("kind"))
+                .orElseThrow(() -> Refusal.notFound("fanout has no such problem."));
+        String text =
+                kind.description().replaceAll("\\[([^]]+)]\\([^)]+\\)", "$1").replace("**", "");
+        return new Page("entry", kind.id(), 0, new Model().withList("remedy", parts(text, _ -> null)));
     }
 
-    /** Returns the values of the template {@code problem}, with a link if a page has the fix. */
-    static Model linked(Exchange exchange, Problem problem) {
-        Link link = link(exchange, problem);
-        return model(problem).with("fix", link.label()).with("url", link.url());
+    /** Splits a text into prose and the commands that it quotes in backticks. A button replaces its command. */
+    private static List<Model> parts(String text, Function<String, @Nullable Model> buttons) {
+        String[] parts = text.split("`", -1);
+        List<Model> models = new ArrayList<>();
+        for (int i = 0; i < parts.length; i += 2) {
+            String command = i + 1 < parts.length ? parts[i + 1] : "";
+            Model button = buttons.apply(command);
+            String prose = button == null
+                    ? parts[i]
+                    : parts[i].replaceFirst("\\bRun $", "Press ").replaceFirst("\\brun $", "press ");
+            models.add(new Model().with("text", prose).with("command", command).with("button", button));
+        }
+        return models;
+    }
+
+    /** Returns the button for a command on a problem's subject. Null if there is none, or the action would be refused. */
+    private static @Nullable Model button(Exchange exchange, String subject, String command) {
+        String name = command.endsWith(" " + subject) ? subject : ChildSummary.declaredName(subject);
+        Matcher event = ON_EVENT.matcher(command);
+        if (event.matches() && event.group(2).equals(subject)) {
+            String tenant = event.group(6) == null ? EntityRef.DEFAULT_TENANT : unquoted(event.group(6));
+            EntityRef entity = new EntityRef(tenant, unquoted(event.group(3)), unquoted(event.group(4)));
+            return event.group(5) == null
+                    ? ParkedActions.retryButton(exchange, subject, entity)
+                    : Actions.discardEventButton(exchange, subject, entity, Long.parseLong(event.group(5)));
+        }
+        return switch (command.replaceFirst("^fanout (.+) " + Pattern.quote(name) + "$|(?s).*", "$1")) {
+            case "resume" -> exchange.button("Resume", "resume", "child", name);
+            case "rebuild" -> exchange.isRunning(name) ? exchange.button("Rebuild…", "rebuild", "child", name) : null;
+            case "rebuild --cancel" -> exchange.button("Cancel rebuild…", "cancel-rebuild", "child", name);
+            case "rebuild --force-switch" -> exchange.button("Force switch…", "force-switch", "child", name);
+            case "rebuild --accept-fewer-rows" ->
+                exchange.button("Accept fewer rows…", "accept-fewer-rows", "child", name);
+            case "documents confirm-deletions" ->
+                exchange.button("Confirm deletions", "confirm-deletions", "definition", name);
+            case "audit repair" -> exchange.button("Repair", "repair-audit", "audit", name);
+            case "parked list" -> view(exchange, "Show parked", exchange.childUrl(name) + "#causes");
+            case "rebuild --follow" -> view(exchange, "Show progress", exchange.childUrl(name) + "#rebuild");
+            case "queue depths", "queue dead", "queue failing" ->
+                view(exchange, "Show queue", exchange.url("/queues", "name", name));
+            case "audit", "audit show" -> view(exchange, "Show findings", exchange.auditUrl(name) + "#findings");
+            default -> null;
+        };
+    }
+
+    private static @Nullable Model view(Exchange exchange, String label, String url) {
+        return exchange.writable()
+                ? new Model().with("label", label).with("url", url).with("action", "")
+                : null;
+    }
+
+    private static String unquoted(String word) {
+        return word.replaceAll("'([^']*)'|\\\\(')", "$1$2");
     }
 
     /** Returns the values of the template {@code problem} for a cause and its consequences. */
-    static Model linked(Exchange exchange, ProblemTree.Group group) {
+    static Model grouped(ProblemTree.Group group, Function<Problem, Model> model) {
         List<Model> consequences = group.consequences().stream()
                 .map(problem ->
-                        linked(exchange, problem).with("title", Formats.shortened(ProblemTree.describe(problem), 500)))
+                        model.apply(problem).with("title", Formats.shortened(ProblemTree.describe(problem), 500)))
                 .toList();
-        return linked(exchange, group.cause())
+        return model.apply(group.cause())
                 .withList("consequences", consequences)
                 .with("count", Formats.count(consequences.size(), "consequence", "consequences"))
                 .with("open", consequences.size() <= CONSEQUENCES_SHOWN);
     }
 
-    private static Link link(Exchange exchange, Problem problem) {
+    /** Returns the values of the template {@code problem}, with a link if a page has the fix. */
+    static Model linked(Exchange exchange, Snapshot snapshot, Problem problem) {
+        Model model = model(exchange, problem);
         String subject = problem.subject();
-        if (DOCUMENT_KINDS.contains(problem.kind())) {
-            return new Link("Open documents", exchange.documentsUrl(subject));
-        } else if (AuditPages.PROBLEM_KINDS.contains(problem.kind())) {
-            return new Link("Open audit", exchange.auditUrl(subject));
+        String kind = problem.kind();
+        if (kind.matches("document_(failed|deletions|refresh|backlog)")) {
+            return model.with("fix", "Open documents").with("url", exchange.documentsUrl(subject));
+        } else if (AuditPages.isOfAudit(problem)) {
+            return model.with("fix", "Open audit").with("url", exchange.auditUrl(subject));
+        } else if (kind.equals("parked_events")) {
+            return model.with("fix", "Review parked").with("url", exchange.childUrl(subject) + "#causes");
+        } else if (kind.matches(
+                "rebuild(ing|_failing|_stalled|_incomplete)|switch_blocked|lost_records|needs_rebuild")) {
+            String url = exchange.childUrl(ChildSummary.declaredName(subject)) + "#rebuild";
+            return model.with("fix", kind.equals("rebuilding") ? "See progress" : "Open rebuild")
+                    .with("url", url);
         }
-        String rebuild = exchange.childUrl(ChildSummary.declaredName(subject)) + "#rebuild";
-        return switch (problem.kind()) {
-            case "parked_events" -> new Link("Review parked", exchange.childUrl(subject) + "#causes");
-            case "rebuilding" -> new Link("See progress", rebuild);
-            case "rebuild_failing",
-                    "rebuild_stalled",
-                    "rebuild_incomplete",
-                    "switch_blocked",
-                    "lost_records",
-                    "needs_rebuild" -> new Link("Open rebuild", rebuild);
-            case "dead_queue_items",
-                    "unconsumed_queue",
-                    "queue_filter_failing",
-                    "queue_instances_failing",
-                    "queue_items_stalled",
-                    "queue_handler_hanging" -> new Link("Open queue", exchange.url("/queues", "name", subject));
-            case "unowned",
-                    ProblemTree.WAITING,
-                    "store_down",
-                    "handler_failing",
-                    "retention_near",
-                    "log_held",
-                    "paused",
-                    "stuck",
-                    "late",
-                    "throttled" -> new Link("Open child", exchange.childUrl(subject));
-            default -> new Link("", "");
-        };
+        String url = kind.contains("queue") ? exchange.url("/queues", "name", subject) : exchange.childUrl(subject);
+        // A node or a definition can have the name of a child.
+        snapshot.children().stream()
+                .filter(child -> child.name().equals(subject) && !kind.matches(".*_nodes?|document_.*"))
+                .forEach(child -> model.with("fix", "Open " + child.kind()).with("url", url));
+        return model;
     }
 }

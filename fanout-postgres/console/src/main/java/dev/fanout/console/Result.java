@@ -3,20 +3,21 @@ package dev.fanout.console;
 
 /** The result of an action. A redirect carries only its name and a count, so a link cannot inject a message. */
 enum Result {
-    REQUEUED("Requested redelivery for %s. The node that runs the child executes the request."),
-    DISCARDED("Requested discarding the parked events of %s. The node that runs the child executes the request."),
-    EVENT_DISCARDED("Discarded the event. The child continues with the later events of its entity."),
+    REQUEUED("Requested redelivery for %s. A running node executes the request."),
+    DISCARDED(
+            "Requested discarding the parked events of %s. A running node executes the request, and runs no fallback."),
+    EVENT_DISCARDED("Discarded the event without a fallback. Delivery continues with the later events of its entity."),
     RETRY_REQUESTED("Requested the retry. The node that runs the handler executes the request."),
     ITEMS_REQUEUED("Requeued %s."),
     ITEMS_DISCARDED("Discarded %s."),
-    PAUSED("Paused the child."),
-    RESUMED("Resumed the child."),
+    PAUSED("Paused the delivery."),
+    RESUMED("Resumed the delivery."),
     INSTANCE_PAUSED("Paused the instance."),
     INSTANCE_RESUMED("Resumed the instance."),
     RETRYING("The waiting items are due now."),
     REBUILDING("Started the rebuild."),
     CANCELLED("Cancelled the rebuild."),
-    FORCED("The child switches as soon as its new generation has caught up."),
+    FORCED("The handler switches as soon as its new generation has caught up."),
     REFRESHING("Requested the refresh. A node that declares the documents runs it."),
     DELETIONS_CONFIRMED("Confirmed the deletions. A node that declares the documents executes them."),
     REFRESH_CANCELLED("Cancelled the refresh."),

@@ -51,6 +51,7 @@ final class Router {
             "/audits", AuditPages::show,
             "/parked", ParkedSearchPage::show,
             "/nodes", (exchange, snapshot) -> nodes.show(exchange),
+            "/problem", (exchange, snapshot) -> Problems.entry(exchange),
             "/entity", EntityLookup::show);
 
     private final Templates templates = new Templates();

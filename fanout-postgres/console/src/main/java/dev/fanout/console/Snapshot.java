@@ -7,6 +7,7 @@ import dev.fanout.Inspector;
 import dev.fanout.Status;
 import dev.fanout.internal.bridge.EngineAccess;
 import dev.fanout.internal.problem.ProblemTree;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -41,6 +42,18 @@ record Snapshot(
                 .toList();
     }
 
+    /** Returns the problems of a subject, with those that have one cause in one group. */
+    List<ProblemTree.Group> groupsOf(String subject) {
+        return groups.stream()
+                .map(group -> ProblemTree.flatten(List.of(group)).stream()
+                        .filter(problem -> problem.subject().equals(subject))
+                        .toList())
+                .filter(own -> !own.isEmpty())
+                .map(own -> new ProblemTree.Group(own.getFirst(), own.subList(1, own.size())))
+                .sorted(Comparator.comparing(group -> problems.indexOf(group.cause())))
+                .toList();
+    }
+
     /** Returns the children that are paused, or that no node declares. */
     Set<String> stopped() {
         return children.stream()
@@ -55,7 +68,7 @@ record Snapshot(
         return children.stream()
                 .filter(child -> child.name().equals(name))
                 .findFirst()
-                .orElseThrow(
-                        () -> Refusal.notFound("There is no child named \"" + name + "\". The overview lists all."));
+                .orElseThrow(() -> Refusal.notFound(
+                        "There is no handler or queue named \"" + name + "\". The overview lists all."));
     }
 }

@@ -9,6 +9,7 @@ import com.samskivert.mustache.Template;
 import dev.fanout.internal.text.Units;
 import java.io.StringReader;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
@@ -52,14 +53,10 @@ final class Templates {
                 .with(
                         "plots",
                         page.template().equals("overview") || page.template().equals("child"))
-                .with("inOverview", section.equals("overview"))
-                .with("inQueues", section.equals("queues"))
-                .with("inDocuments", section.equals("documents"))
-                .with("inAudits", section.equals("audits"))
-                .with("inParked", section.equals("parked"))
-                .with("inNodes", section.equals("nodes"))
-                .with("inEntity", section.equals("entity"))
                 .with("result", Result.message(exchange));
+        for (String tab : List.of("Overview", "Queues", "Documents", "Audits", "Parked", "Nodes", "Entity")) {
+            model.with("in" + tab, tab.equalsIgnoreCase(section));
+        }
         model.with("content", template(page.template()).execute(model));
         return template("layout").execute(model).getBytes(UTF_8);
     }

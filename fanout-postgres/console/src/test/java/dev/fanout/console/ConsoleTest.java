@@ -277,7 +277,7 @@ class ConsoleTest {
         other.secure = true;
         other.headers.putAll(writer.headers);
         other.headers.putAll(Map.of("origin", "https://ops.example", "host", "ops.example"));
-        assertThat(other.follow(other.submit(page, "/pause"))).contains("Paused the child");
+        assertThat(other.follow(other.submit(page, "/pause"))).contains("Paused the delivery");
         assertThat(reader.page("/")).contains("pauses is paused");
         writer.follow(writer.submit(writer.get("/child?name=pauses"), "/resume"));
         assertThat(state("pauses")).isEqualTo(Children.State.ATTACHED);

@@ -164,6 +164,9 @@
     if (message) byId("all-clear")?.remove();
   }
 
+  let frozen = false;
+  let readAt = Date.now() / 1000;
+
   async function refresh() {
     let response, page;
     try {
@@ -172,6 +175,8 @@
     } catch {
       return showOutage("The console's server does not answer. This page is out of date and keeps retrying.");
     }
+    // A response can arrive after the click that stopped the updates.
+    if (frozen) return;
     const live = page.getElementById("live");
     if (page.getElementById("unreachable")) {
       showOutage(byId("unreachable") ? "" : "The database is unreachable. This page is out of date and keeps retrying.");
@@ -183,6 +188,7 @@
       location.reload();
     } else {
       showOutage("");
+      readAt = Date.now() / 1000;
       measure(live);
       patch(byId("live"), live);
       document.title = page.title;
@@ -191,12 +197,14 @@
     }
   }
 
-  let frozen = false;
   const toggle = byId("freeze");
   toggle.hidden = false;
   toggle.addEventListener("click", () => {
     frozen = !frozen;
     toggle.textContent = frozen ? "Resume updates" : "Stop updates";
+    document.body.classList.toggle("frozen", frozen);
+    byId("frozen").hidden = !frozen;
+    byId("frozen").textContent = frozen ? "Updates are stopped. This page shows the state at " + clock(readAt) + "." : "";
     if (frozen) byId("all-clear")?.remove();
   });
 

@@ -75,7 +75,7 @@ class CausesBrowserTest {
             check("confirm-attempt");
             browser.press("#confirm");
             browser.awaitText("#parked", "attempt 2 of 3, next retry in 2h");
-            browser.press("#requeue-all");
+            browser.press("#causes header button.requeue");
             browser.awaitText("main", "uses up one of its 3 attempts");
             browser.open("/parked");
             browser.awaitText("#parked", "attempt 2 of 3, next retry in 2h");
