@@ -23,7 +23,7 @@ import java.util.stream.Stream;
  * @param otherChildren each partition of the remaining attached children: those that this process does not declare, and
  *     the new generations of blue/green rebuilds
  * @param problems the problems that any process has {@linkplain Fanout#report reported}, errors first.
- *     {@link Inspector#problems} adds those that follow from the rest of the status
+ *     The list can be empty in an unhealthy status: {@code inspect().problems(status)} adds dead items, parked events and the rest
  * @param healthy whether no problem is an error; see {@link #isHealthy()}
  */
 public record Status(
@@ -77,7 +77,7 @@ public record Status(
      * @param partition the partition of its stream
      * @param head the position after the last published record
      * @param position the next position that the child will examine
-     * @param applied the number of events applied since the child was attached
+     * @param applied the number of events applied since the child was attached or rebuilt, without {@link Rebuild#applied()}
      * @param gated the number dropped because they were not newer than the last applied version
      * @param skipped the number that the projection skipped
      * @param filtered the number that the child's filter excluded
@@ -125,7 +125,7 @@ public record Status(
      * @param cause a description of the failure
      * @param current whether it still holds up delivery: it happened while the oldest waiting event was due, and the
      *     partition has made no progress since. After another event's success, it first waits 2 to 30 seconds for the
-     *     next one
+     *     next one. In an outage of a handler with {@code maxAttempts}, it is true until a call succeeds
      */
     public record Failure(Instant at, String cause, boolean current) {}
 
@@ -288,12 +288,21 @@ public record Status(
     }
 
     /**
-     * Returns whether none of the {@link Inspector#problems} was an error when this status was read.
+     * Returns whether none of the {@link Inspector#problems} was an error when this status was read. To see why it is
+     * false, call {@code inspect().problems(status)}, because {@link #problems()} has only the reported ones.
      *
      * @return false if delivery {@linkplain #isStuck() is stuck}, an entity is parked for good, an item is dead, a child
      *     needs a rebuild, or there is any other error; warnings and advice do not count
      */
     public boolean isHealthy() {
         return healthy;
+    }
+
+    /** Returns all components, and points to {@code inspect().problems(status)}. */
+    @Override
+    public String toString() {
+        return "Status[lanes=" + lanes + ", children=" + children + ", historyFrom=" + historyFrom + ", deaf=" + deaf
+                + ", otherChildren=" + otherChildren + ", problems=" + problems + ", healthy=" + healthy
+                + "; inspect().problems(status) lists all problems]";
     }
 }
