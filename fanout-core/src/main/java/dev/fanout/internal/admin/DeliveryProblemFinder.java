@@ -103,7 +103,7 @@ final class DeliveryProblemFinder {
                 Optional.of(lagging(
                         child,
                         ProblemKind.LATE,
-                        "is working off a backlog, or is blocked",
+                        "is catching up, or is blocked",
                         "No action is needed while the lag falls: see `fanout watch`."));
             case STUCK ->
                 Optional.of(lagging(

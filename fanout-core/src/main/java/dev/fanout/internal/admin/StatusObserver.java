@@ -2,14 +2,10 @@
 package dev.fanout.internal.admin;
 
 import dev.fanout.Status;
-import dev.fanout.Status.Lag;
 import dev.fanout.Status.State;
-import dev.fanout.internal.bridge.Schedules;
 import dev.fanout.internal.engine.Engine;
 import dev.fanout.internal.lag.HandlerOutageStatusStore;
 import dev.fanout.internal.lag.LagMonitor;
-import dev.fanout.internal.store.Lag.Hosts;
-import dev.fanout.internal.store.Lag.Reading;
 import dev.fanout.internal.store.Layout;
 import dev.fanout.internal.store.Leases.Survey;
 import dev.fanout.internal.store.Platform;
@@ -17,10 +13,7 @@ import dev.fanout.internal.store.Storage;
 import dev.fanout.internal.topology.EngineConfig;
 import java.time.Duration;
 import java.util.Comparator;
-import java.util.List;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -64,19 +57,18 @@ final class StatusObserver {
                 config.lagLimits().stuck(window),
                 config,
                 new HandlerOutageStatusStore(store));
+        monitor.expectNoRestart();
     }
 
     Status observe() {
         Platform platform = store.platform();
-        Reading first = store.lag().read();
-        Status status = markUnowned(monitor.classify(first, layout), first);
+        Status status = monitor.classify(store.lag().read(), layout);
         long end = platform.nanoTime() + window.toNanos();
         boolean undecided = hasNodes;
         while (undecided && !Thread.currentThread().isInterrupted()) {
             platform.await(new CompletableFuture<>(), INTERVAL);
             boolean isLast = platform.nanoTime() - end >= 0;
-            Reading reading = engine.requireOpen().lag().read();
-            status = markUnowned(monitor.classify(reading, layout), reading);
+            status = monitor.classify(engine.requireOpen().lag().read(), layout);
             undecided = !isLast && (monitor.awaitsHeartbeat() || awaitsLag(status));
         }
         return status;
@@ -90,56 +82,5 @@ final class StatusObserver {
                                 status.lanes().stream().map(Status.Lane::lag),
                                 status.allChildren().stream().map(Status.Child::lag))
                         .anyMatch(lag -> lag.state() == State.BURST);
-    }
-
-    /** Marks lanes without a relay and children without a node as stuck, without the monitor's wait for a restart. */
-    private static Status markUnowned(Status status, Reading reading) {
-        Set<String> unowned = reading.hosts().stream()
-                .filter(hosts -> hosts.nodes() == 0 && !hosts.child().equals(Schedules.QUEUE))
-                .map(Hosts::child)
-                .collect(Collectors.toSet());
-        return new Status(
-                status.lanes().stream()
-                        .map(lane -> lane.silence().isPresent() ? lane : stuck(lane))
-                        .toList(),
-                markUnowned(status.children(), unowned),
-                status.historyFrom(),
-                status.deaf(),
-                markUnowned(status.otherChildren(), unowned),
-                status.problems());
-    }
-
-    private static List<Status.Child> markUnowned(List<Status.Child> children, Set<String> unowned) {
-        return children.stream()
-                .map(child -> unowned.contains(child.child()) ? stuck(child) : child)
-                .toList();
-    }
-
-    private static Status.Lane stuck(Status.Lane lane) {
-        return new Status.Lane(lane.lane(), stuck(lane.lag()), lane.silence(), lane.asleep(), lane.relay());
-    }
-
-    private static Status.Child stuck(Status.Child child) {
-        return new Status.Child(
-                child.child(),
-                child.partition(),
-                child.head(),
-                child.position(),
-                child.applied(),
-                child.gated(),
-                child.skipped(),
-                child.filtered(),
-                child.parked(),
-                child.discarded(),
-                child.lost(),
-                child.needsRebuild(),
-                stuck(child.lag()),
-                child.apply(),
-                child.failure(),
-                child.drill());
-    }
-
-    private static Lag stuck(Lag lag) {
-        return new Lag(lag.events(), lag.age(), State.STUCK);
     }
 }

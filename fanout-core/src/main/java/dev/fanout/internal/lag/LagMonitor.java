@@ -17,6 +17,7 @@ import dev.fanout.internal.runtime.PoolLimiter;
 import dev.fanout.internal.runtime.Worker;
 import dev.fanout.internal.store.Cursors.Counts;
 import dev.fanout.internal.store.FailureFacts.Failure;
+import dev.fanout.internal.store.Lag.Hosts;
 import dev.fanout.internal.store.Lag.Lane;
 import dev.fanout.internal.store.Lag.Place;
 import dev.fanout.internal.store.Lag.Reading;
@@ -34,10 +35,10 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /**
  * Reads the lag of all lanes and children, and classifies each against earlier readings. {@link #read} works on demand
@@ -78,6 +79,8 @@ public final class LagMonitor implements Worker {
     private final Map<String, State> reported = new HashMap<>();
     private final Map<String, Stall> stalls = new HashMap<>();
 
+    private Set<String> unpaused = Set.of();
+    private boolean awaitsRestart = true;
     private volatile Consumer<Status> onPoll = status -> {};
     private volatile long pollAt;
     private volatile long storeAt;
@@ -142,6 +145,11 @@ public final class LagMonitor implements Worker {
     /** Sets the receiver of each polled status. */
     public void onPoll(Consumer<Status> receiver) {
         onPoll = receiver;
+    }
+
+    /** Marks lanes without a relay and children without a node as stuck at once, without waiting for a restart. */
+    public synchronized void expectNoRestart() {
+        awaitsRestart = false;
     }
 
     /** Discards earlier readings, so that the time for which the node was stopped does not count as a stall. */
@@ -239,23 +247,31 @@ public final class LagMonitor implements Worker {
     private synchronized Status classify(Reading reading, Layout current, ThrottledChildren throttled) {
         // Read the clock under the lock: concurrent readings can complete in either order.
         long now = platform.nanoTime();
+        // The backlog of a pause says nothing about how a resumed child catches up.
+        Set<String> before = unpaused;
+        unpaused = reading.hosts().stream().map(Hosts::child).collect(Collectors.toSet());
+        reading.places().stream()
+                .filter(place -> unpaused.contains(place.child()) && !before.contains(place.child()))
+                .forEach(place -> trends.remove(resource(place)));
         Set<String> stuck = new HashSet<>(hosts.unowned(reading.hosts(), child -> isOverdue(reading, child), now));
         stuck.addAll(handlerOutageStatusStore.starved(reading.places(), now));
+        reading.hosts().stream()
+                .filter(one ->
+                        !awaitsRestart && one.nodes() == 0 && !one.child().equals(Schedules.QUEUE))
+                .forEach(one -> stuck.add(one.child()));
         UpstreamBacklogCalculator pipeline = new UpstreamBacklogCalculator(current, reading, this::isDraining);
+        Function<Predicate<Place>, List<Status.Child>> children = selected -> reading.places().stream()
+                .filter(selected)
+                .map(place -> classify(place, pipeline, stuck, throttled, now))
+                .toList();
         Status status = new Status(
                 reading.lanes().stream()
                         .map(lane -> classify(lane, pipeline, now))
                         .toList(),
-                reading.places().stream()
-                        .filter(known)
-                        .map(place -> classify(place, pipeline, stuck, throttled, now))
-                        .toList(),
+                children.apply(known),
                 reading.historyFrom(),
                 listenOutageDetector.check(now),
-                reading.places().stream()
-                        .filter(known.negate())
-                        .map(place -> classify(place, pipeline, stuck, throttled, now))
-                        .toList(),
+                children.apply(known.negate()),
                 reading.problems().stream()
                         .filter(problem -> !SlowHandlerReporter.isReport(problem))
                         .map(ProblemKind::classify)
@@ -299,7 +315,7 @@ public final class LagMonitor implements Worker {
             since = before.silentSince();
         }
         relays.put(lane.lane(), new Relay(lane.token(), polled, since));
-        return now - since < relayTimeout;
+        return now - since < relayTimeout && (polled || awaitsRestart);
     }
 
     private Status.Child classify(
@@ -335,12 +351,12 @@ public final class LagMonitor implements Worker {
             // Only the earlier partitions show whether the child is stuck. The trend starts when they are finished.
             trends.remove(resource(place));
         }
-        boolean backfilling = place.ofHistory().unfilled() > 0;
-        if (throttled.limitOf(place.child(), backfilling).isPresent()) {
-            lagTrendClassifier(resource(place)).excuse(now);
+        LagTrendClassifier trend = lagTrendClassifier(resource(place));
+        if (throttled.limitOf(place.child(), place.ofHistory().unfilled() > 0).isPresent()) {
+            trend.excuse(now);
         }
-        State state = lagTrendClassifier(resource(place))
-                .classify(now, UpstreamBacklogCalculator.level(place), age, pipeline.isUpstreamDraining(place));
+        State state =
+                trend.classify(now, UpstreamBacklogCalculator.level(place), age, pipeline.isUpstreamDraining(place));
         return new Lag(
                 place.due() + place.ofHistory().unfilled(),
                 age,
@@ -387,12 +403,9 @@ public final class LagMonitor implements Worker {
     }
 
     private static Map<String, Lag> lags(List<Status.Lane> lanes, List<Status.Child> children) {
-        return Stream.concat(
-                        lanes.stream().map(lane -> Map.entry(Resource.LaneResource.name(lane.lane()), lane.lag())),
-                        children.stream()
-                                .map(child -> Map.entry(
-                                        Resource.PartitionResource.name(child.child(), child.partition()),
-                                        child.lag())))
-                .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue));
+        Map<String, Lag> lags = new HashMap<>();
+        lanes.forEach(lane -> lags.put(Resource.LaneResource.name(lane.lane()), lane.lag()));
+        children.forEach(one -> lags.put(Resource.PartitionResource.name(one.child(), one.partition()), one.lag()));
+        return lags;
     }
 }
