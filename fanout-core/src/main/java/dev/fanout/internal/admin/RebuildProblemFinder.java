@@ -20,6 +20,7 @@ import dev.fanout.internal.store.Storage;
 import dev.fanout.internal.topology.Announcements;
 import java.time.Duration;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -143,7 +144,13 @@ final class RebuildProblemFinder {
         if (latest.filter(last -> last.form() == Rebuild.Form.IN_PLACE && last.state() == Rebuild.State.CANCELLED)
                 .isPresent()) {
             isExpected = false;
-            cause += ". Its last rebuild was cancelled: " + RebuildProblems.AFTER_CANCEL;
+            Rebuild last = latest.orElseThrow();
+            String reached = String.format(Locale.ROOT, "%,d of %s", last.examined(), count(last.total(), "event"));
+            // Without any progress, the reset may not have run.
+            cause = (lost > 0 ? cause + ", and " : "") + "its rebuild was cancelled after " + reached
+                    + (last.examined() > 0
+                            ? ", so the handler's data is incomplete"
+                            : ": the handler's data may be empty, lack parked events, or hold recent events twice");
         }
         ProblemKind kind = lost > 0 ? ProblemKind.LOST_RECORDS : ProblemKind.NEEDS_REBUILD;
         String resolve = "`fanout resolve " + kind.id();

@@ -8,7 +8,6 @@ import dev.fanout.internal.rebuild.PageSource.BackfillPage;
 import dev.fanout.internal.rebuild.PageSource.Then;
 import dev.fanout.internal.rebuild.PartitionBackfill.BackfillTarget;
 import dev.fanout.internal.store.Erasures;
-import dev.fanout.internal.store.Layout.Rebuilding;
 import dev.fanout.internal.store.Log;
 import dev.fanout.internal.store.Log.Batch;
 import dev.fanout.internal.store.LogRecord;
@@ -42,8 +41,6 @@ final class ResumableHistoryLogAdapter implements RecordSource {
     private static final int MAX_RECORDS = 16_384;
 
     private final Storage<?> store;
-    private final Rebuilding rebuild;
-    private final int partition;
     private final BackfillTarget target;
     private final @Nullable OrderedHistory ordered;
     /** Identifies the events that are left to the child's cursor. */
@@ -63,6 +60,8 @@ final class ResumableHistoryLogAdapter implements RecordSource {
     private boolean unstored;
 
     private Map<Long, RebuildRecords.Versions> parkedBefore = Map.of();
+    private boolean holdsCheckpoint;
+    private long countedAt;
     private long reads;
     private long cursorPosition;
     private long begin;
@@ -86,8 +85,6 @@ final class ResumableHistoryLogAdapter implements RecordSource {
         this.store = store;
         this.ordered = ordered;
         this.target = target;
-        this.rebuild = target.rebuild();
-        this.partition = target.partition().partition();
         this.backfillCutoff = new BackfillCutoff(store, target);
         this.compactionCheck = compactionCheck;
     }
@@ -99,10 +96,11 @@ final class ResumableHistoryLogAdapter implements RecordSource {
      */
     long restart(long cursor) {
         if (ordered != null) {
-            ordered.expectOrder(rebuild);
+            ordered.expectOrder(target.rebuild());
         }
-        parkedBefore = store.rebuilds().parkedBefore(rebuild, partition);
-        place = store.rebuilds().place(rebuild, partition);
+        int partition = target.partition().partition();
+        parkedBefore = store.rebuilds().parkedBefore(target.rebuild(), partition);
+        place = store.rebuilds().place(target.rebuild(), partition);
         unstored = false;
         backfillCutoff.begin(cursor);
         compactionCheck.restart();
@@ -155,6 +153,13 @@ final class ResumableHistoryLogAdapter implements RecordSource {
         BackfillPage next = unsettled;
         cursorPosition = position;
         if (next == null || position < begin + page.size()) {
+            // A slow page stores its count each second. The rest MUST stay, because a restart examines the page again.
+            if (next != null && !holdsCheckpoint && store.platform().nanoTime() - countedAt >= 1_000_000_000) {
+                countedAt = store.platform().nanoTime();
+                long count = place.applied() + applied.getAsLong();
+                unstored |= count > place.applied();
+                place = new Place(place.step() + 1, place.entity(), place.version(), place.examined(), count, false);
+            }
             return false;
         }
         compactionCheck.onPageSettled();
@@ -166,7 +171,8 @@ final class ResumableHistoryLogAdapter implements RecordSource {
                 place.applied() + applied.getAsLong(),
                 next.then() == Then.FINISH);
         unsettled = null;
-        unstored = next.then() != Then.CONTINUE;
+        holdsCheckpoint = next.then() == Then.CONTINUE;
+        unstored = !holdsCheckpoint;
         return true;
     }
 
@@ -219,6 +225,7 @@ final class ResumableHistoryLogAdapter implements RecordSource {
         dropBefore(cursorPosition);
         extendPage(read.records());
         evidence.onPage(read.records());
+        countedAt = store.platform().nanoTime();
         reads++;
         unsettled = read;
     }
@@ -238,6 +245,6 @@ final class ResumableHistoryLogAdapter implements RecordSource {
     private boolean isReplay(LogRecord record) {
         RebuildRecords.Versions parked = parkedBefore.get(record.entityNo());
         long version = record.event().version();
-        return !rebuild.effects() && (parked == null || version < parked.first() || version > parked.last());
+        return !target.rebuild().effects() && (parked == null || version < parked.first() || version > parked.last());
     }
 }

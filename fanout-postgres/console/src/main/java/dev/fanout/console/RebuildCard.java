@@ -27,6 +27,9 @@ final class RebuildCard {
                         && problem.subject().equals(declared)
                         && RebuildProblems.isForcible(problem.cause()))
                 .findAny();
+        // A drill or a cancelled blue/green rebuild has not filled this store, and hides the count of the one that has.
+        Optional<Rebuild> counted = running.or(() -> latest.filter(last -> last.form() == Rebuild.Form.IN_PLACE
+                || (last.form() == Rebuild.Form.BESIDE && last.state() == Rebuild.State.DONE)));
         Model button = null;
         if (running.isEmpty() && exchange.isRunning(declared)) {
             button = button(exchange, child, "Rebuild…", "rebuild");
@@ -36,8 +39,9 @@ final class RebuildCard {
         page.with("rebuildable", handler)
                 .with("rebuilding", running.isPresent())
                 .with("rebuild", latest.map(RebuildCard::progress))
-                .with("applied", applied(child, running))
-                .with("rawApplied", Long.toString(applied(child, running)))
+                .with("applied", applied(child, counted))
+                .with("isTotal", counted.equals(latest))
+                .with("rawApplied", Long.toString(applied(child, counted)))
                 .with("rebuildButton", button)
                 .with(
                         "forceButton",
@@ -55,8 +59,8 @@ final class RebuildCard {
     }
 
     /** Returns the count from which the script derives the throughput. The status omits what a rebuild replays. */
-    static long applied(ChildSummary child, Optional<Rebuild> running) {
-        return child.sum(Status.Child::applied) + running.map(Rebuild::applied).orElse(0L);
+    static long applied(ChildSummary child, Optional<Rebuild> rebuild) {
+        return child.sum(Status.Child::applied) + rebuild.map(Rebuild::applied).orElse(0L);
     }
 
     /** Returns the rebuild that fills this child's store. Queries only for a child that can have one. */

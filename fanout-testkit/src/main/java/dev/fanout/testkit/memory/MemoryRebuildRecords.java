@@ -246,13 +246,15 @@ final class MemoryRebuildRecords implements RebuildRecords {
         Optional<String> both = run.cause()
                 .filter(cause -> run.awaitsSwitch())
                 .flatMap(cause -> failure.map(first -> cause + "; first failure: " + first));
+        long examined = places.stream().mapToLong(Place::examined).sum();
+        long applied = places.stream().mapToLong(Place::applied).sum();
         return new Rebuild(
                 rebuild.child(),
                 rebuild.form(),
                 rebuild.state(),
-                places.stream().mapToLong(Place::examined).sum(),
+                rebuild.state() == State.DONE ? examined : Math.max(examined, applied),
                 run.total(),
-                places.stream().mapToLong(Place::applied).sum(),
+                applied,
                 parked.size(),
                 OrderedHistory.cause(
                         both.or(run::cause)

@@ -4,7 +4,9 @@
 --   ignored_append, a row for each session
 -- Locks: nothing
 -- Index: rebuild_child_key, rebuild_place_pkey, parked_entity_pkey, failure_pkey, gate_pkey, ignored_append_pkey
-select r.form, r.state, coalesce(p.examined, 0), r.events, coalesce(p.applied, 0), b.parked,
+-- Within a page, the backfill stores only the number of applied events, and it has read at least those.
+select r.form, r.state, coalesce(greatest(p.examined, case when r.state <> 'DONE' then p.applied end), 0), r.events,
+       coalesce(p.applied, 0), b.parked,
        coalesce(case when r.state = 'FILLING' then r.cause || '; first failure: ' || b.cause end, r.cause,
                 (select f.cause from ${schema}.failure f
                   where f.attachment = r.attachment and r.state = 'FILLING' and f.entity_no is not null

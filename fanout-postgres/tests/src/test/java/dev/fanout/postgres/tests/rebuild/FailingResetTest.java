@@ -128,7 +128,8 @@ class FailingResetTest
 
         fanout.rebuilds().cancel(CHILD);
         awaitRows("1 new", "2 new");
-        assertThat(awaitProblem("needs_rebuild").cause()).contains("lacks any events that were parked", "twice");
+        assertThat(awaitProblem("needs_rebuild").cause())
+                .contains("cancelled after 0 of", "lack parked events", "twice");
 
         fanout.rebuilds().start(CHILD);
         database.execute("drop table note");
