@@ -47,6 +47,9 @@ public final class CursorReporter implements HangListener {
     /** Lists that fail further apart than this have unrelated causes. */
     private static final long FAILED_LISTS_GAP = Duration.ofMinutes(1).toNanos();
 
+    /** The grace of a failure that holds up no other event, and so never becomes current by itself. */
+    private static final Duration ENDLESS_GRACE = Duration.ofDays(365);
+
     private final Attachment attachment;
     private final String child;
     private final int partition;
@@ -97,18 +100,17 @@ public final class CursorReporter implements HangListener {
     }
 
     /** Stores a cause of failure for the status. */
-    private void store(String cause, Kind kind, @Nullable FailedEvent event) {
-        store(cause, kind, event, Duration.ZERO);
-    }
-
     private void store(String cause, Kind kind, @Nullable FailedEvent event, Duration graceLeft) {
         node.failureBuffer().add(new Failure(new Failed(attachment.no(), partition, cause), kind, event, graceLeft));
     }
 
     /** A handler can request any pause, but a store cannot hold any time. */
-    private static FailedEvent describe(Event event, Duration pause, boolean suspect, boolean holds) {
+    private static @Nullable FailedEvent describe(
+            @Nullable Event event, Duration pause, boolean suspect, boolean holds) {
         Duration retryIn = Duration.ofNanos(AsyncCalls.nanos(pause));
-        return new FailedEvent(event.entity(), event.type(), event.version(), retryIn, suspect, holds);
+        return event == null
+                ? null
+                : new FailedEvent(event.entity(), event.type(), event.version(), retryIn, suspect, holds);
     }
 
     private static String name(@Nullable Event event) {
@@ -150,16 +152,14 @@ public final class CursorReporter implements HangListener {
         Throwable cause = failedOutcome instanceof Outcome.Failed thrown ? thrown.cause() : null;
         boolean suspect = alone && cause != null && FailureKind.of(cause) != FailureKind.LIKELY_OUTAGE;
         Event event = record == null ? null : record.event();
-        FailedEvent described = event == null ? null : describe(event, pause, suspect && !event.erased(), holds);
+        FailedEvent described = describe(event, pause, suspect && event != null && !event.erased(), holds);
         if (takesLists && event == null && pause.isZero()) {
             // The status MUST NOT show this failure: the events are repeated singly at once, and may all succeed.
             listFailed(failedOutcome);
         } else {
             failedLists = 0;
             // No success can follow while an event holds the partition.
-            Duration graceLeft =
-                    holds ? Duration.ZERO : grace.failed(node.platform().nanoTime());
-            store(explanation, FailurePolicy.kindOf(failedOutcome), described, graceLeft);
+            store(explanation, FailurePolicy.kindOf(failedOutcome), described, holds ? Duration.ZERO : graceLeft());
         }
         // Lists fail before their poison event is known. Their warnings must not displace the one that names it.
         if (failures == 1 || (takesLists && event != null && !namedEvent)) {
@@ -214,11 +214,12 @@ public final class CursorReporter implements HangListener {
 
     /** Records a failure of the worker itself, as opposed to the child. The worker's runner logs it and retries. */
     void stepFailed(RuntimeException cause) {
-        store(FailurePolicy.describe(Outcome.failed(cause)), FailurePolicy.kindOf(Outcome.failed(cause)), null);
+        Outcome failure = Outcome.failed(cause);
+        store(FailurePolicy.describe(failure), FailurePolicy.kindOf(failure), null, Duration.ZERO);
     }
 
     void periodicWorkFailed(Throwable cause, int attempts, Duration pause) {
-        store(FailureText.full(cause), FailurePolicy.kindOf(Outcome.failed(cause)), null);
+        store(FailureText.full(cause), FailurePolicy.kindOf(Outcome.failed(cause)), null, Duration.ZERO);
         node.listener().failed(child, partition, attempts, cause, pause);
     }
 
@@ -232,10 +233,8 @@ public final class CursorReporter implements HangListener {
                 label,
                 elapsed,
                 name(event));
-        store(
-                "a call was interrupted and does not return; it has run for " + elapsed,
-                Kind.HANGING,
-                event == null ? null : describe(event, Duration.ZERO, true, false));
+        String cause = "a call was interrupted and does not return; it has run for " + elapsed;
+        store(cause, Kind.HANGING, describe(event, Duration.ZERO, true, false), Duration.ZERO);
         node.listener().hanging(child, partition, elapsed);
     }
 
@@ -296,8 +295,20 @@ public final class CursorReporter implements HangListener {
         node.failureBuffer().warnings().warn(LOG, "child=" + child + " " + what, format, arguments);
     }
 
-    /** Reports an entity whose parking is committed. */
-    void parked(LogRecord record, Blocked blocked, Outcome failure) {
+    /** Records a failure, and returns for how long the status waits for the next success. */
+    Duration graceLeft() {
+        return grace.failed(node.platform().nanoTime());
+    }
+
+    /** Stores the failed retry of a parked entity, unless that would replace a failure which holds up delivery. */
+    void failedAgain(Blocked blocked, Outcome failure) {
+        if (failures == 0 || progressed) {
+            store(blocked.cause(), FailurePolicy.kindOf(failure), null, ENDLESS_GRACE);
+        }
+    }
+
+    /** Reports an entity whose parking is committed. With a limit of attempts, {@link PendingRetries} finds an outage. */
+    void parked(LogRecord record, Blocked blocked, Outcome failure, boolean limited) {
         failedLists = 0;
         warnThrottled(
                 "parked an entity, see children().parked(..)",
@@ -307,11 +318,7 @@ public final class CursorReporter implements HangListener {
                 record.event().version(),
                 blocked.attempts(),
                 FailurePolicy.summarize(failure));
-        store(
-                blocked.cause(),
-                FailurePolicy.kindOf(failure),
-                null,
-                grace.failed(node.platform().nanoTime()));
+        store(blocked.cause(), FailurePolicy.kindOf(failure), null, limited ? ENDLESS_GRACE : graceLeft());
         node.listener().parked(child, partition, record.event(), FailurePolicy.summarize(failure));
         node.waiterRegistry().parked(child, record.event().entity());
     }

@@ -8,6 +8,7 @@ import dev.fanout.internal.dispatch.Slot;
 import dev.fanout.internal.failure.ChildHealth;
 import dev.fanout.internal.failure.FailurePolicy;
 import dev.fanout.internal.failure.RetryTracker;
+import dev.fanout.internal.problem.ProblemKind;
 import dev.fanout.internal.runtime.Backoff;
 import dev.fanout.internal.runtime.Deadline;
 import dev.fanout.internal.runtime.NextStep;
@@ -36,6 +37,8 @@ final class PendingRetries {
 
     private final OwnedPartition partition;
     private final RetryTracker tracker;
+    private final FailurePolicy policy;
+    private final String child;
     private final Backoff backoff;
     private final CursorReporter reporter;
     private final Predicate<LogRecord> failedBefore;
@@ -44,6 +47,7 @@ final class PendingRetries {
     private Map<Long, Long> pausedBy = Map.of();
 
     private @Nullable Deadline pause;
+    private @Nullable Boolean outageReported;
     private int pauses;
     private long seenSettled;
     private long seenAcknowledged;
@@ -58,6 +62,8 @@ final class PendingRetries {
         this.failedBefore = failedBefore;
         this.partition = partition;
         this.tracker = tracker;
+        this.policy = tracker.policy();
+        this.child = partition.attachment().child();
         this.backoff = backoff;
         this.reporter = reporter;
     }
@@ -86,9 +92,21 @@ final class PendingRetries {
         return poison ? OptionalInt.of(attempts) : OptionalInt.empty();
     }
 
+    /** Reports the outage of a handler with {@code maxAttempts}. It parks each failed event, so no backlog shows one. */
+    void recordParkedFailure(LogRecord record, Outcome failure) {
+        int poison = policy.suggestsOutage(failure) ? 1 : ChildHealth.MAX_POISON_ENTITIES;
+        boolean isDown = !policy.isPermanent(failure) && tracker.health().failed(record.entityNo()) > poison;
+        if (reporter.graceLeft().isZero() && isDown && !Boolean.TRUE.equals(outageReported)) {
+            // MUST match read-problems.sql, which hides the report. The status shows a current failure instead.
+            var outage = ProblemKind.STORE_DOWN.problem(child, "every call fails", "Fix the cause.");
+            partition.storage().lag().report(outage, ProblemKind.UNTIL_RESOLVED);
+            outageReported = true;
+        }
+    }
+
     /** Returns whether this is a rebuild's failure whose exception does not point to an outage. */
     boolean mayBePoisonInHistory(Outcome failure) {
-        return partition.readsHistory() && !tracker.policy().suggestsOutage(failure);
+        return partition.readsHistory() && !policy.suggestsOutage(failure);
     }
 
     /** Returns whether a rebuild's event failed before it too. MUST NOT throw: the caller has yet to release the call. */
@@ -96,10 +114,7 @@ final class PendingRetries {
         try {
             return mayBePoisonInHistory(failure) && failedBefore.test(record);
         } catch (RuntimeException unavailable) {
-            LOG.debug(
-                    "child={} judges a failure at its next attempt",
-                    partition.attachment().child(),
-                    unavailable);
+            LOG.debug("child={} judges a failure at its next attempt", child, unavailable);
             return false;
         }
     }
@@ -107,7 +122,7 @@ final class PendingRetries {
     /** Reports a failure that is retried after its entity's backoff, or at once if it blames no record. */
     void report(Outcome failure, @Nullable LogRecord record) {
         Duration wait = record == null ? Duration.ZERO : nextRetryIn().orElse(Duration.ZERO);
-        String cause = tracker.policy().explain(failure);
+        String cause = policy.explain(failure);
         if (mayBePoisonInHistory(failure) && tracker.needsSuccess()) {
             // The first line stays the summary.
             cause = cause.replaceFirst("(?m)$", "\n" + UNDECIDED);
@@ -125,7 +140,7 @@ final class PendingRetries {
                 ? Map.of()
                 : Map.of(record.entityNo(), record.event().version());
         Duration length = extendPause(failure, ++pauses);
-        reporter.failed(failure, tracker.policy().explain(failure), record, length, false, false);
+        reporter.failed(failure, policy.explain(failure), record, length, false, false);
         return NextStep.after(length);
     }
 
@@ -135,13 +150,7 @@ final class PendingRetries {
         // A tombstone too, or no operator could release the partition.
         pausedBy = Map.of(record.entityNo(), record.event().version());
         Duration length = extendPause(failure, attempts);
-        reporter.failed(
-                failure,
-                tracker.policy().explain(failure),
-                record,
-                length,
-                byJoin && isSuspect(failure, attempts),
-                true);
+        reporter.failed(failure, policy.explain(failure), record, length, byJoin && isSuspect(failure, attempts), true);
     }
 
     /** Starts the backoff of an event that holds its tenant, and so is never poison. */
@@ -149,12 +158,12 @@ final class PendingRetries {
         int attempts = tracker.failed(record, failure, partition.now());
         tracker.holdTenant(record);
         Duration wait = nextRetryIn().orElse(Duration.ZERO);
-        reporter.failed(failure, tracker.policy().explain(failure), record, wait, isSuspect(failure, attempts), true);
+        reporter.failed(failure, policy.explain(failure), record, wait, isSuspect(failure, attempts), true);
     }
 
     /** A failure of the database says nothing about the event. */
     private boolean isSuspect(Outcome failure, int attempts) {
-        return attempts >= HELD_ATTEMPTS && tracker.policy().databaseState(failure) == null;
+        return attempts >= HELD_ATTEMPTS && policy.databaseState(failure) == null;
     }
 
     /** Calls that overlap count as one attempt, and the pause that ends last applies. */
@@ -195,6 +204,11 @@ final class PendingRetries {
         if (succeeded && tracker.health().successes() != seenSuccesses) {
             seenSuccesses = tracker.health().successes();
             reporter.succeeded();
+            // Null at first, because an earlier owner may have reported an outage.
+            if (policy.limit().isDeclared() && !Boolean.FALSE.equals(outageReported)) {
+                partition.storage().lag().resolve(ProblemKind.STORE_DOWN.id(), child);
+                outageReported = false;
+            }
         }
         return succeeded && tracker.size() == 0;
     }

@@ -456,7 +456,7 @@ public final class Dispatcher {
     }
 
     /**
-     * Returns whether the call proves that the target is up. A skip or an earlier acknowledgement does not, since a
+     * Returns whether the call proves that the target is up. A skip, a fallback or an earlier acknowledgement does not, since a
      * projection may return it without contacting the target.
      */
     private boolean recordSuccesses(Call call, List<Outcome> outcomes) {
@@ -465,7 +465,7 @@ public final class Dispatcher {
             Slot slot = call.slots.get(i);
             Outcome outcome = outcomes.get(i);
             if (outcome instanceof Outcome.Done && !Acknowledgements.isEarlier(outcome)) {
-                if (!succeeded) {
+                if (!succeeded && slot.fallbackCause() == null) {
                     retryTracker.succeeded(slot.record.entityNo(), call.failureSequence);
                 }
                 succeeded = true;

@@ -45,11 +45,12 @@ public final class ChildHealth {
         failing.clear();
     }
 
-    /** Records a failure of an entity. */
-    synchronized void failed(long entity) {
+    /** Records a failure of an entity, and returns how many have failed since the last success. */
+    public synchronized int failed(long entity) {
         if (failing.size() <= MAX_POISON_ENTITIES) {
             failing.add(entity);
         }
+        return failing.size();
     }
 
     /** Records that an entity is no longer retried, although it did not succeed. */

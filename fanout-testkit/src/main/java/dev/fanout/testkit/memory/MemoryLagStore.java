@@ -87,6 +87,9 @@ final class MemoryLagStore implements Lag {
                         .filter(child -> database.problems.isLateStartAccepted(
                                 child.attachment().no()))
                         .isPresent());
+        // The report of an outage shows as a current failure instead.
+        problems.removeIf(
+                problem -> ProblemKind.STORE_DOWN.is(problem) && problem.cause().equals("every call fails"));
         problems.addAll(database.rebuilds.problems(database.layout.layout().attachments()));
         problems.addAll(database.audits.problems(now));
         problems.addAll(database.timers.problems(now));
@@ -166,6 +169,13 @@ final class MemoryLagStore implements Lag {
                 .filter(late -> late.compareTo(rebuilding) > 0)
                 .orElse(rebuilding);
         boolean waiting = due > 0 || backfilling.isPresent();
+        boolean inOutage = database.problems
+                        .cause(ProblemKind.STORE_DOWN.id(), attachment.child())
+                        .isPresent()
+                && !database.layout
+                        .settings(attachment.no())
+                        .getOrDefault("maxAttempts", "")
+                        .isEmpty();
         Instant advancedAt = database.progress.advanced(cursorKey).orElse(Instant.MIN);
         return new Place(
                 attachment.child(),
@@ -189,10 +199,11 @@ final class MemoryLagStore implements Lag {
                         .map(failure -> new Status.Failure(
                                 failure.at(),
                                 failure.cause(),
-                                waiting
-                                        && !failure.at().isBefore(now.minus(age))
-                                        && !failure.at().isBefore(advancedAt)
-                                        && !database.progress.isInGrace(cursorKey, now))),
+                                inOutage
+                                        || (waiting
+                                                && !failure.at().isBefore(now.minus(age))
+                                                && !failure.at().isBefore(advancedAt)
+                                                && !database.progress.isInGrace(cursorKey, now)))),
                 drill(attachment),
                 ofHistory(attachment, at, backfilling));
     }

@@ -5,7 +5,7 @@
 --   token as step, and the latest time before which history was pruned, which all lanes share; for a child's partition: the
 --   columns of the view progress, the last failure and whether it still holds up delivery, the last drill's result, and the nodes that can
 --   run the child. Times in microseconds.
--- Reads: the views backlog and progress, which say by what index; failure and cursor by primary key; rebuild by rebuild_child_key; pruned and compacted, a row for each stream;
+-- Reads: the views backlog and progress, which say by what index; failure, problem and cursor by primary key; rebuild by rebuild_child_key; pruned and compacted, a row for each stream;
 --   attachment and lease by primary key; node, incarnation (small) · Locks: nothing
 -- MUST follow plan-by-index.sql: with many children it looks expensive, and would be compiled for seconds each time.
 select null::text as child, null::text as stream, b.lane as no, b.waiting as due,
@@ -37,8 +37,13 @@ select p.child, p.stream_name, p.partition, p.due - p.position + p.unresolved,
                                and a.kind not in ('TRANSACTIONAL', 'STREAM', 'QUEUE')
                             or r.cause is not null and r.ended_at > a.loss_accepted_at),
        (extract(epoch from f.failed_at) * 1000000)::bigint, f.cause,
-       -- statement_timestamp() precedes the view's clock, so a failure right after the event's publication counts
-       case when (p.due > p.position or p.unfilled > 0 or p.unresolved > 0) and f.failed_at > pg_catalog.statement_timestamp() - p.age
+       -- a handler with a limit of attempts parks each failed event, so its owner reports an outage until a call succeeds
+       -- max_attempts does not suffice: it keeps a removed limit until the handler parks an event
+       case when case when a.settings ->> 'maxAttempts' <> '' and f.failed_at is not null
+                      then (select true from ${schema}.problem m where m.kind = 'store_down' and m.subject = a.child limit 1) end
+            then true
+            -- statement_timestamp() precedes the view's clock, so a failure right after the event's publication counts
+            when (p.due > p.position or p.unfilled > 0 or p.unresolved > 0) and f.failed_at > pg_catalog.statement_timestamp() - p.age
                  and (f.grace_until is null or f.grace_until <= pg_catalog.statement_timestamp())
             then f.failed_at > (select k.advanced_at from ${schema}.cursor k
                                  where k.attachment = p.attachment and k.partition = p.partition and k.step = p.step)

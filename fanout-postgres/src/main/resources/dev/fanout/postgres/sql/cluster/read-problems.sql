@@ -9,6 +9,8 @@ select p.kind, p.subject, p.severity, p.cause, p.remedy, p.child, p.details ->> 
  where p.expires_at > pg_catalog.clock_timestamp()
    -- A node of release 0.13 stores this kind without an expiry, and no later one resolves it.
    and p.kind <> 'kafka_policy_unknown'
+   -- read-lag.sql shows the report of an outage as a current failure, from which the problem with its cause is derived.
+   and (p.kind, p.cause) <> ('store_down', 'every call fails')
    and not (p.kind = 'late_start'
             and exists (select from ${schema}.attachment a where a.child = p.subject and a.start_accepted_at > a.attached_at))
 union all
