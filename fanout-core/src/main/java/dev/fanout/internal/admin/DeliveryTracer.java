@@ -7,9 +7,13 @@ import dev.fanout.Filter;
 import dev.fanout.Inspector.Delivery;
 import dev.fanout.Inspector.Delivery.State;
 import dev.fanout.internal.bridge.DeliveryTrace;
+import dev.fanout.internal.lag.HandlerOutageStatusStore;
+import dev.fanout.internal.runtime.FailureText;
 import dev.fanout.internal.store.Cursors.Gate;
 import dev.fanout.internal.store.EventOutcome;
 import dev.fanout.internal.store.History;
+import dev.fanout.internal.store.InstanceControls.Selection;
+import dev.fanout.internal.store.Lag.Place;
 import dev.fanout.internal.store.Layout;
 import dev.fanout.internal.store.Layout.Attachment;
 import dev.fanout.internal.store.Storage;
@@ -25,6 +29,7 @@ import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Finds how far one entity's events have reached each child.
@@ -57,6 +62,7 @@ final class DeliveryTracer {
     private final Map<Integer, Boolean> unpublishedByStream = new HashMap<>();
     private final Map<String, Filter> filters = new HashMap<>();
     private final Map<String, DeliveryTrace> deliveries = new TreeMap<>();
+    private @Nullable List<Place> places;
     private boolean needsOlderEvents;
 
     private DeliveryTracer(Storage<?> store, EntityRef entity, History.Routed routed, boolean detailed) {
@@ -138,24 +144,51 @@ final class DeliveryTracer {
             state = State.FELL_BACK;
         }
         long next = Math.max(applied + 1, backlog.orElse(0));
-        if (detailed && next <= version) {
-            // An upcaster may turn a stored type into one that the child takes, and this process may not have it.
-            boolean trustsTypes = state != State.EXCLUDED || !hasLost(stream, child);
+        boolean isBehind = detailed && next <= version;
+        // An upcaster may turn a stored type into one that the child takes, and this process may not have it.
+        Predicate<String> mayTake = isBehind && state == State.EXCLUDED && hasLost(stream, child) ? _ -> true : takes;
+        if (isBehind) {
             Set<Long> givenUp = outcomes.stream().map(EventOutcome::version).collect(Collectors.toSet());
             long first = next;
-            next = skip(next, event -> (trustsTypes && !takes.test(event.type())) || givenUp.contains(event.version()));
+            next = skip(next, event -> !mayTake.test(event.type()) || givenUp.contains(event.version()));
             // A skipped event may be a child stream's own, to which the parent's filter does not apply.
             needsOlderEvents |= next > first
                     && first < routed.readFrom()
                     && !routed.versions().containsKey(stream.no());
         }
-        boolean queue = child.isQueue();
-        if (detailed && queue) {
+        if (detailed && child.isQueue()) {
             outcomes.addAll(store.eventOutcomes().itemStates(child.child(), routed.entityNo()));
         }
         Delivery delivery = new Delivery(child.child(), applied, state);
-        deliveries.put(child.child(), new DeliveryTrace(delivery, queue, next <= version ? next : 0, outcomes));
+        String obstacle = detailed ? obstacle(stream, child, state == State.PENDING && next <= version, outcomes) : "";
+        next = next <= version ? next : 0;
+        deliveries.put(child.child(), new DeliveryTrace(delivery, child.isQueue(), next, outcomes, mayTake, obstacle));
         return state;
+    }
+
+    private String obstacle(Layout.Stream stream, Attachment child, boolean pending, List<EventOutcome> outcomes) {
+        List<EventOutcome> items = outcomes.stream()
+                .filter(one -> one.state() == EventOutcome.State.WAITING)
+                .toList();
+        if (!items.isEmpty()) {
+            for (var paused : store.instanceControls().statuses(child.child(), Selection.PAUSED, SEARCH_LIMIT)) {
+                if (paused.tenant().equals(entity.tenant())
+                        && items.stream().anyMatch(item -> paused.instance().equals(item.instance()))) {
+                    return "waits because the instance " + paused.instance() + " is paused";
+                }
+            }
+        } else if (!pending) {
+            return "";
+        }
+        places = places == null ? store.lag().read().places() : places;
+        int partition = stream.partition(entity, layout.reading(child));
+        return places.stream()
+                .filter(place -> place.child().equals(child.child()) && (!pending || place.partition() == partition))
+                .flatMap(place -> place.failure().stream())
+                .filter(failure -> pending ? failure.current() : HandlerOutageStatusStore.isReport(failure))
+                .map(failure -> "waits because the handler is failing: " + FailureText.firstLine(failure.cause()))
+                .findAny()
+                .orElse("");
     }
 
     /** Returns whether a child has lost events in the entity's partitions. */

@@ -15,6 +15,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 
 /**
  * A {@link Delivery} with the details that the command line and the console show.
@@ -23,8 +24,16 @@ import java.util.TreeMap;
  * @param nextVersion the lowest version that the child takes, and has neither applied nor given up; 0 if there is none.
  *     Only event types are compared, and a pruned event counts as taken
  * @param outcomes what the child has given up, and then the states of its items, each by version
+ * @param takes whether the child may take an event type
+ * @param obstacle why an event waits, such as "waits because the handler is failing"; empty if it only waits for its turn
  */
-public record DeliveryTrace(Delivery delivery, boolean queue, long nextVersion, List<EventOutcome> outcomes) {
+public record DeliveryTrace(
+        Delivery delivery,
+        boolean queue,
+        long nextVersion,
+        List<EventOutcome> outcomes,
+        Predicate<String> takes,
+        String obstacle) {
 
     private static final Comparator<EventOutcome> MOST_URGENT = Comparator.comparing(EventOutcome::state);
 
@@ -47,7 +56,7 @@ public record DeliveryTrace(Delivery delivery, boolean queue, long nextVersion, 
         return inspector instanceof Source source
                 ? source.traces(entity)
                 : inspector.deliveries(entity).stream()
-                        .map(delivery -> new DeliveryTrace(delivery, false, delivery.appliedVersion() + 1, List.of()))
+                        .map(one -> new DeliveryTrace(one, false, one.appliedVersion() + 1, List.of(), _ -> true, ""))
                         .toList();
     }
 

@@ -27,7 +27,7 @@ import picocli.CommandLine.Parameters;
         description = "Show an entity's events, and what has become of them in each handler and queue.",
         footer = {
             "%n'pending' means that an event is on its way, 'failing' that fanout retries it, and 'paused'"
-                    + " that it waits for a resume. For 'parked', NEXT says what follows.",
+                    + " that it waits for a resume. For 'parked', NEXT says what follows, and otherwise why an event waits.",
             "%n'excluded' means that the handler will not receive the latest event: a filter rejected it, it was lost, or it"
                     + " was published before the handler was attached.",
             "%nA handler is 'caught up' if the entity's later events are of types that it does not take. The command"
@@ -101,12 +101,13 @@ final class TraceCommand implements Action {
                             EngineAccess.of(session.fanout().children())
                                     .outlooks(delivery.child(), null, parked ? List.of(entity) : List.of())
                                     .get(entity))
-                    .map(ParkedOutlook::describe);
+                    .map(ParkedOutlook::describe)
+                    .or(() -> Optional.of(trace.obstacle()).filter(text -> cause.isEmpty() && !text.isEmpty()));
             children.add(
                     delivery.child(),
                     cause.isPresent() && !parked ? "failing" : state(trace),
                     trace.queue() ? "" : delivery.appliedVersion(),
-                    next.orElse(""),
+                    Text.summary(next.orElse(""), 200),
                     Text.summary(cause.orElse(""), 200));
             cause.filter(text -> !text.equals(Text.summary(text, 200))).ifPresent(text -> {
                 causes.addAll(List.of("", (parked ? "Parked in " : "Failing in ") + delivery.child() + ":"));

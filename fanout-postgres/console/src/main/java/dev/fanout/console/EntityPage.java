@@ -51,17 +51,17 @@ final class EntityPage {
                     .sorted(Comparator.comparingLong(Event::version).reversed())
                     .map(event -> event(exchange, event, deliveries))
                     .toList();
+            boolean hasNewer = last < bounds.latestVersion();
+            boolean hasOlder = after >= bounds.oldestVersion();
             model.with("found", true)
                     .with("latest", bounds.latestVersion())
                     .with("prunedBefore", bounds.isPruned() ? bounds.oldestVersion() : 0)
                     .with("payloadsHidden", !exchange.showPayloads())
                     .withList("events", events)
                     .withRows("deliveries", deliveries, trace -> delivery(exchange, snapshot, entity, trace))
-                    .with("newestUrl", last < bounds.latestVersion() ? url(exchange, entity, "") : "")
-                    .with(
-                            "olderUrl",
-                            after >= bounds.oldestVersion() ? url(exchange, entity, Long.toString(after + 1)) : "")
-                    .with("paged", last < bounds.latestVersion() || after >= bounds.oldestVersion());
+                    .with("newestUrl", hasNewer ? url(exchange, entity, "") : "")
+                    .with("olderUrl", hasOlder ? url(exchange, entity, Long.toString(after + 1)) : "")
+                    .with("paged", hasNewer || hasOlder);
         }
         return new Page("entity", entity.type() + " " + entity.id(), 2, model);
     }
@@ -80,7 +80,8 @@ final class EntityPage {
                     .map(one -> outcome(one).with("child", trace.delivery().child()))
                     .toList();
             outcomes.addAll(own);
-            if (own.isEmpty() && !trace.isCaughtUp() && trace.delivery().appliedVersion() < event.version()) {
+            boolean isBehind = !trace.isCaughtUp() && trace.delivery().appliedVersion() < event.version();
+            if (own.isEmpty() && isBehind && trace.takes().test(event.type())) {
                 missing.add(trace.delivery().child());
             }
         }
@@ -121,9 +122,10 @@ final class EntityPage {
 
     private static Model delivery(Exchange exchange, Snapshot snapshot, EntityRef entity, DeliveryTrace trace) {
         Inspector.Delivery delivery = trace.delivery();
+        String child = delivery.child();
         boolean retried = trace.isWaiting()
                 && snapshot.status().allChildren().stream()
-                        .filter(partition -> partition.child().equals(delivery.child()))
+                        .filter(partition -> partition.child().equals(child))
                         .flatMap(partition -> partition.failure().stream())
                         .anyMatch(Status.Failure::current);
         String label = Formats.label(delivery.state());
@@ -135,32 +137,29 @@ final class EntityPage {
             case EXCLUDED -> trace.isCaughtUp() ? Badge.ok("Caught up") : Badge.idle(label);
         };
         Optional<ParkedEntity> parked = delivery.state() == Inspector.Delivery.State.PARKED
-                ? exchange.fanout().children().parked(delivery.child(), entity)
+                ? exchange.fanout().children().parked(child, entity)
                 : Optional.empty();
         Optional<String> failure = trace.failure(exchange.fanout().inspect(), entity);
         badge = trace.summary().map(EntityPage::badge).orElse(trace.hasNoItem() ? Badge.idle("No item") : badge);
         badge = failure.isPresent() ? Badge.bad("Failing") : badge;
         return new Model()
                 .with("failure", failure.orElse(""))
-                .with("child", delivery.child())
-                .with("url", exchange.childUrl(delivery.child()))
+                .with("obstacle", failure.isEmpty() ? trace.obstacle() : "")
+                .with("child", child)
+                .with("url", exchange.childUrl(child))
                 .with("badge", badge.model())
                 .withRows("outcomes", trace.current(), EntityPage::outcome)
                 .with("noItem", trace.hasNoItem())
-                .with("queueUrl", trace.queue() ? exchange.url("/queues", "name", delivery.child()) : "")
+                .with("queueUrl", trace.queue() ? exchange.url("/queues", "name", child) : "")
                 .with("excluded", delivery.state() == Inspector.Delivery.State.EXCLUDED && !trace.isCaughtUp())
                 .with(
                         "retried",
-                        retried
-                                ? Actions.discardEventButton(exchange, delivery.child(), entity, trace.nextVersion())
-                                : null)
+                        retried ? Actions.discardEventButton(exchange, child, entity, trace.nextVersion()) : null)
                 .with(
                         "retry",
-                        retried || failure.isPresent()
-                                ? ParkedActions.retryButton(exchange, delivery.child(), entity)
-                                : null)
+                        retried || failure.isPresent() ? ParkedActions.retryButton(exchange, child, entity) : null)
                 .with("isQueue", trace.queue())
                 .with("appliedVersion", delivery.appliedVersion())
-                .with("parked", parked.map(found -> ChildPage.parkedRow(exchange, delivery.child(), found)));
+                .with("parked", parked.map(found -> ChildPage.parkedRow(exchange, child, found)));
     }
 }
