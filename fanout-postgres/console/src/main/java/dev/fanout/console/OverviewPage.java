@@ -10,6 +10,7 @@ import dev.fanout.UnknownChildException;
 import dev.fanout.internal.bridge.EngineAccess;
 import dev.fanout.internal.problem.ChildView;
 import dev.fanout.internal.problem.ProblemKind;
+import dev.fanout.internal.runtime.FailureText;
 import dev.fanout.internal.store.TableSize;
 import dev.fanout.internal.text.Units;
 import java.util.ArrayList;
@@ -21,6 +22,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -29,8 +31,10 @@ final class OverviewPage {
 
     private static final int PROBLEMS_SHOWN = 6;
 
-    /** The number of problems that name a parked entity. Each costs a query. */
+    /** The number of problems that name a parked entity. Each costs a few queries. */
     private static final int MAX_PARKED_QUERIES = 20;
+
+    private static final int CANDIDATES = 25;
 
     /** The stylesheet's deepest indentation. */
     private static final int MAX_DEPTH = 6;
@@ -95,21 +99,32 @@ final class OverviewPage {
         return new Page("overview", problems.isEmpty() ? "Overview" : "(" + problems.size() + ") Overview", 2, model);
     }
 
-    /** Returns the entity that a problem of parked events is about, or the first of several. Null for any other problem. */
+    /** Returns the oldest entity with the problem's cause, preferably one that is not retried. Null unless events are parked. */
     private @Nullable Model longestParked(Status.Problem problem) {
         if (!ProblemKind.PARKED_EVENTS.is(problem) || parkedQueries++ >= MAX_PARKED_QUERIES) {
             return null;
         }
         try {
-            List<ParkedEntity> parked = exchange.fanout().children().parked(problem.subject(), 2);
-            return parked.isEmpty()
-                    ? null
-                    : new Model()
-                            .with(
-                                    "entity",
-                                    exchange.entityLink(parked.getFirst().entity()))
-                            .with("version", parked.getFirst().version())
-                            .with("others", parked.size() > 1);
+            var operations = EngineAccess.of(exchange.fanout().children());
+            List<ParkedEntity> parked = exchange.fanout().children().parked(problem.subject(), CANDIDATES);
+            boolean others = parked.size() > 1;
+            Predicate<ParkedEntity> differs = one -> !problem.cause().equals(FailureText.statusLine(one.cause()));
+            if (parked.size() == CANDIDATES && parked.stream().allMatch(differs)) {
+                // This may read all parked entities. The stored text lacks the tag in brackets.
+                String cause = problem.cause().split(" \\[", 2)[0];
+                var page = operations.searchParked(problem.subject(), "", "", cause, "", CANDIDATES);
+                parked = page.entities();
+            }
+            var outlooks = operations.outlooksOf(problem.subject(), null, parked);
+            Predicate<ParkedEntity> retried =
+                    one -> outlooks.apply(one).nextRetryAt().isPresent();
+            return parked.stream()
+                    .min(Comparator.comparing(one -> differs.test(one) ? 2 : retried.test(one) ? 1 : 0))
+                    .map(one -> new Model()
+                            .with("entity", exchange.entityLink(one.entity()))
+                            .with("version", one.version())
+                            .with("others", others))
+                    .orElse(null);
         } catch (UnknownChildException detachedSinceTheSnapshot) {
             return null;
         }
@@ -163,10 +178,8 @@ final class OverviewPage {
 
     private void addTableSizes(Model model) {
         List<TableSize> sizes = tableSizes();
-        model.with(
-                        "diskTotal",
-                        Units.bytes(sizes.stream().mapToLong(TableSize::bytes).sum()))
-                .withRows("tables", sizes, OverviewPage::tableRow);
+        long total = sizes.stream().mapToLong(TableSize::bytes).sum();
+        model.with("diskTotal", Units.bytes(total)).withRows("tables", sizes, OverviewPage::tableRow);
     }
 
     /** A locked table must not hide the rest of the page. */
@@ -179,13 +192,10 @@ final class OverviewPage {
     }
 
     private static Model tableRow(TableSize size) {
+        var growth = size.bytesPerDay();
         return new Model()
                 .with("table", size.table())
                 .with("bytes", Units.bytes(size.bytes()))
-                .with(
-                        "growth",
-                        size.bytesPerDay().isPresent()
-                                ? Units.bytes(size.bytesPerDay().getAsLong())
-                                : "–");
+                .with("growth", growth.isPresent() ? Units.bytes(growth.getAsLong()) : "–");
     }
 }
