@@ -41,10 +41,10 @@ final class DeliveryProblemFinder {
     private static final Duration RECENT = Duration.ofMinutes(2);
 
     /** Precedes the remedy for a late child of which a delivery has failed recently. */
-    static final String FIX_FAILURES = "If deliveries keep failing, fix that first. Otherwise: ";
+    static final String FIX_FAILURES = "Fix recurring failures first. ";
 
-    static final String FIND_CRASH = "Restart the processes, and look in their logs for an OutOfMemoryError or an exit."
-            + " If an event is the cause, fanout parks it within five deaths.";
+    static final String FIND_CRASH =
+            "Restart the processes, and look in their logs for an OutOfMemoryError or an exit.";
 
     private final Storage<?> store;
     private final Survey survey;
@@ -74,17 +74,20 @@ final class DeliveryProblemFinder {
         if (live.stream().noneMatch(node -> Announcements.hasAll(node, required))) {
             return Optional.of(new UnownedChildProblems(store, survey, live).unowned(child, required));
         }
-        Optional<String> failure = child.currentFailure();
-        if (failure.isPresent()) {
-            return child.attachment().isCopy()
-                    ? Optional.empty()
-                    : Optional.of(failing(child, child.failing(), failure.get()));
+        List<Status.Child> failing = child.failing().isEmpty()
+                ? child.partitions().stream()
+                        .filter(partition -> hangsOrHolds(child, partition))
+                        .toList()
+                : child.failing();
+        if (!failing.isEmpty()) {
+            return child.attachment().isCopy() ? Optional.empty() : Optional.of(failing(child, failing));
         }
-        List<Status.Child> blocked = child.partitions().stream()
-                .filter(partition -> hangsOrHolds(child, partition))
-                .toList();
-        if (!blocked.isEmpty() && !child.attachment().isCopy()) {
-            return Optional.of(failing(child, blocked, "a call does not return, or an event holds its tenant"));
+        // The generation that a rebuild fills starts behind, and serves nobody yet.
+        if (child.attachment().isCopy()
+                && child.lag().state() == State.BURST
+                && recentFailure(child).isEmpty()
+                && throttlingLimit(child).isEmpty()) {
+            return Optional.empty();
         }
         Optional<RateLimits.Limit> limit =
                 child.lag().state() == State.BURST ? throttlingLimit(child) : Optional.empty();
@@ -110,7 +113,7 @@ final class DeliveryProblemFinder {
                         child,
                         ProblemKind.STUCK,
                         "may be slow, blocked or dead",
-                        "Look for a hanging call in the owner's thread dump, and run `fanout doctor`."));
+                        "Look for a hanging call in the node's thread dump, and run `fanout doctor`."));
         };
     }
 
@@ -137,48 +140,37 @@ final class DeliveryProblemFinder {
     }
 
     /** Takes the cause from the row that has the facts, because another failure may have replaced that of the status. */
-    private Problem failing(ChildStatus child, List<Status.Child> partitions, String statusCause) {
+    private Problem failing(ChildStatus child, List<Status.Child> partitions) {
         Optional<Failure> facts = ChildStatus.mostUrgent(store.failureFacts().read(child.attachment()), partitions);
-        String cause =
-                facts.map(failure -> statusLine(failure.failed().cause())).orElse(statusCause);
+        String cause = statusLine(facts.map(failure -> failure.failed().cause())
+                .orElseGet(() -> partitions.getFirst().failure().orElseThrow().cause()));
         Kind kind = facts.map(Failure::kind).orElse(Kind.OTHER);
         FailedEvent event = facts.map(Failure::event).orElse(null);
-        boolean isJoin = event != null && event.holds() && !child.isStrict();
         String summary = child.name() + " is failing" + backlog(child.lag());
         String remedy = kind == Kind.HANGING
-                ? "Find the call in the owner's thread dump, and restart that process if the call never returns."
-                : "Fix the cause, which can be in the handler"
-                        + (kind == Kind.HANDLER ? " or an event" : ", an event or the store")
-                        + (child.isStrict()
-                                ? ". fanout retries, and the strict order holds all later events of the partition."
-                                : isJoin && event != null
-                                        ? ". fanout retries. The handler joins entities, so " + heldBy(event)
-                                        : ". fanout retries, and may park an event that keeps failing.");
+                ? "Find the call in the node's thread dump, and restart that process if the call never returns."
+                : "Fix the handler" + (kind == Kind.HANDLER ? ". " : ", or the system that it calls. ")
+                        + meanwhile(child, event);
         if (event != null) {
             summary += ProblemText.naming(event)
                     + (kind == Kind.HANGING
                             ? " hangs"
                             : ", next retry " + (event.retryIn().isZero() ? "now" : "in " + duration(event.retryIn())));
-            if (child.isStrict()
-                    || isJoin
+            if (kind != Kind.HANGING && BlockedRebuilds.isAdvised(store, survey.layout(), child.attachment())) {
+                remedy =
+                        "Fix the cause. If the event needs the earlier events that the handler lacks, run `fanout rebuild "
+                                + child.name() + "`.";
+            } else if (child.isStrict()
+                    || event.holds()
                     || (event.suspect()
                             && partitions.size() == 1
                             && child.attachment().isProjection())) {
-                remedy += kind == Kind.HANGING
-                        ? ""
-                        : " After a fix, `" + ProblemText.retryCommand(child.name(), event) + "` retries at once.";
-                remedy += " Only if this event can never succeed, " + (kind == Kind.HANGING ? "first " : "")
+                remedy += (kind == Kind.HANGING
+                                ? ""
+                                : " Then `" + ProblemText.retryCommand(child.name(), event) + "` retries at once.")
+                        + " Only if losing this event is acceptable, " + (kind == Kind.HANGING ? "first " : "")
                         + "give it up with `" + ProblemText.discardCommand(child.name(), event) + "`.";
             }
-        }
-        remedy += isJoin
-                ? " If the child joins nothing, declare joins(false), or joins = \"false\" in an annotation."
-                : "";
-        if (event != null
-                && kind != Kind.HANGING
-                && BlockedRebuilds.isAdvised(store, survey.layout(), child.attachment())) {
-            remedy = "Fix the cause. If the event needs the earlier events that the handler lacks, run `fanout rebuild "
-                    + child.name() + "`. If that is refused, " + BlockedRebuilds.remedy(child.name(), event) + ".";
         }
         return (kind == Kind.HANDLER ? ProblemKind.HANDLER_FAILING : ProblemKind.STORE_DOWN)
                 .problem(
@@ -189,11 +181,15 @@ final class DeliveryProblemFinder {
                         remedy);
     }
 
-    private static String heldBy(FailedEvent event) {
-        return event.entity().tenant().equals(EntityRef.DEFAULT_TENANT)
-                ? "all later events of the partition wait."
-                : "that tenant's later events wait. If the join is inferred, other tenants continue up to a limit,"
-                        + " and the count of waiting events includes their applied events.";
+    private static String meanwhile(ChildStatus child, @Nullable FailedEvent event) {
+        if (child.isStrict()) {
+            return "fanout retries, and the strict order holds later events.";
+        }
+        return event == null || !event.holds()
+                ? "fanout retries, and may park the event."
+                : "It joins entities, so "
+                        + (event.entity().tenant().equals(EntityRef.DEFAULT_TENANT) ? "all" : "that tenant's")
+                        + " later events wait.";
     }
 
     /** In a partial outage the cursor advances between the failures, so none of them is current. */
@@ -246,7 +242,7 @@ final class DeliveryProblemFinder {
                 DefaultInspector.owners(child.name(), survey.layout(), DefaultInspector.leaseOwners(survey))
                         .values());
         return owners.isEmpty()
-                ? "no node has taken the child, so the nodes that declare it may be dead or frozen"
+                ? "no node has taken the " + child.noun() + ", so its nodes may be dead or frozen"
                 : "node " + String.join(", ", owners) + " " + condition;
     }
 
@@ -269,7 +265,7 @@ final class DeliveryProblemFinder {
                                                 .flatMap(found -> throttlingLimit(child))
                                                 .map(limit -> "Double the limit with `"
                                                         + ProblemText.raiseCommand(limit) + "`")
-                                                .orElse("Let the child catch up"))
+                                                .orElse("Let the " + child.noun() + " catch up"))
                                 + ", or deploy it without dropBehind."));
     }
 }

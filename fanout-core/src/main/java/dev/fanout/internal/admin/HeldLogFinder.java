@@ -76,29 +76,26 @@ final class HeldLogFinder {
     private Problem problem(Attachment child, Holder holder) {
         String name = child.declared();
         String reader = child.child();
-        String remedy;
-        Optional<Layout.Rebuilding> backfill = layout.rebuilds().stream()
-                .filter(rebuild -> rebuild.isFilling(child) || feeds(child, rebuild))
-                .findFirst();
+        String remedy = layout.rebuilds().stream()
+                        .filter(rebuild -> rebuild.isFilling(child) || feeds(child, rebuild))
+                        .findFirst()
+                        .map(rebuild ->
+                                "Let the rebuild end, or run `fanout rebuild --cancel " + rebuild.child() + "`. ")
+                        .orElse("")
+                + (child.paused() ? "Run `fanout resume " + name + "`" : "Let it catch up")
+                + ". Only if losing these events is acceptable, run `fanout detach " + name
+                + "` or declare dropBehind.";
         if (holder.tenant() != null && holder.instance() != null) {
             reader = QueueProblems.describe(holder.tenant(), holder.instance()) + " of " + name;
             remedy = "Run `fanout queue depths " + name
-                    + "`, and let the instance catch up. If it is obsolete, remove it."
-                    + " If the queue may miss events, declare dropBehind.";
-        } else {
-            remedy = (child.paused() ? "Run `fanout resume " + name + "`" : "Let the child catch up")
-                    + ". If it is obsolete, run `fanout detach " + name + "`, which drops its unread events."
-                    + " If it may miss events, declare dropBehind"
-                    + backfill.map(rebuild -> ", and let the rebuild end or run `fanout rebuild --cancel "
-                                    + rebuild.child() + "`.")
-                            .orElse(".");
+                    + "`, and let the instance catch up. Only if losing these events is acceptable, remove it or declare dropBehind.";
         }
         return ProblemKind.LOG_HELD.problem(
                 child.child(),
                 reader + " keeps " + count(holder.records(), "unread record") + " of stream "
                         + layout.stream(child.stream()).orElseThrow().name() + " beyond the retention",
                 "they are older than " + duration(layout.retention(child.stream()))
-                        + ", and the log grows until they are read",
+                        + ", and the database grows until they are read",
                 remedy);
     }
 

@@ -59,8 +59,7 @@ final class ParkedProblemFinder {
                                 name,
                                 summary,
                                 "other entities pass those that were parked without the option",
-                                "Requeue or discard the events that `fanout parked list " + name + "` shows"
-                                        + rebuild)));
+                                "Requeue the events that `fanout parked list " + name + "` shows" + rebuild)));
     }
 
     Optional<Problem> parked(ChildStatus child) {
@@ -81,7 +80,7 @@ final class ParkedProblemFinder {
             }
         }
         String summary = name + " has " + count(parked, "parked event");
-        String remedy = "Run `fanout parked list " + name + "`. Fix the cause and requeue, or discard.";
+        String remedy = "Run `fanout parked list " + name + "`. Fix the cause and requeue.";
         AttemptLimit limit = limitOf(child.attachment());
         if ((limit != null || causeQueries <= MAX_CAUSE_QUERIES)
                 && needsOperator
@@ -93,7 +92,7 @@ final class ParkedProblemFinder {
             needsOperator = false;
             summary += ", waiting for an automatic retry";
             remedy = "Restore what the handler depends on, or deploy a fix."
-                    + (limit == null ? " The retries are automatic for three days, so no requeue is needed." : "");
+                    + (limit != null ? "" : " The retries are automatic for three days, so no requeue is needed.");
         } else if (retried != null) {
             String others = Math.max(retried.automatic(), retried.others()) < Parked.MAX_COUNTED
                     ? retried.others() + " of " + (retried.automatic() + retried.others()) + " entities"
@@ -107,10 +106,7 @@ final class ParkedProblemFinder {
             remedy += " After " + count(limit.calls(), "counted failure") + " (maxAttempts), "
                     + (limit.hasFallback()
                             ? "an event goes to the fallback, and a retry or requeue then runs only the fallback."
-                            : "an event stays parked, and each requeue allows one more call.")
-                    + " A failure before the handler's method, such as an undecodable payload, never counts: the event stays"
-                    + " parked once its retries end. A lock timeout, lost connection or shutdown in the delivery's transaction"
-                    + " counts only after undecidedFor.";
+                            : "an event stays parked, and each requeue allows one more call.");
         }
         return Optional.of(ProblemKind.PARKED_EVENTS.problem(needsOperator, name, summary, cause, remedy));
     }

@@ -62,12 +62,12 @@ final class PendingLossFinder {
                         !heldLogs.dropsBehind(child),
                         name,
                         name + " has lost events",
-                        "retention removed " + count(lost, "event") + " before the child read them",
-                        (child.paused() ? "Run `fanout resume " + name + "`" : "Let the child run again")
-                                + ", and then "
+                        "retention removed " + count(lost, "event") + " before it read them",
+                        (child.paused() ? "Run `fanout resume " + name + "`" : "Let it run again")
                                 + (canRebuild(child)
-                                        ? "run `fanout rebuild " + name + "`."
-                                        : "accept the loss with `fanout resolve lost_records " + name + "`.")));
+                                        ? ", and then run `fanout rebuild " + name + "`."
+                                        : ". Only if losing these events is acceptable, then run `fanout resolve lost_records "
+                                                + name + "`.")));
     }
 
     Optional<Problem> find(Queue.Statistics queue, Duration late) {

@@ -52,7 +52,7 @@ final class RebuildProblemFinder {
         String discard = held.filter(event -> child.isStrict()
                         || event.holds()
                         || (event.suspect() && child.failing().size() == 1))
-                .map(event -> " Only if the event can never succeed, continue without it: `"
+                .map(event -> " Only if losing this event is acceptable, continue without it: `"
                         + ProblemText.discardCommand(child.name(), event) + "`.")
                 .orElse("");
         return stalled.or(() -> backfilling && !child.attachment().paused() ? child.currentFailure() : Optional.empty())
@@ -66,8 +66,11 @@ final class RebuildProblemFinder {
                         "the rebuild of " + name + " is failing"
                                 + held.map(ProblemText::naming).orElse(""),
                         firstLine(cause),
-                        "Follow any advice in the cause. Otherwise fix the cause; the rebuild retries by itself. To give up, run `fanout rebuild --cancel "
-                                + name + "`." + discard));
+                        (cause.contains("--cancel")
+                                        ? "Follow the advice in the cause."
+                                        : "Fix the cause; the rebuild retries by itself. To end it, run `fanout rebuild --cancel "
+                                                + name + "`.")
+                                + discard));
     }
 
     /** Returns the event that holds a rebuild, or has failed last. */
@@ -91,7 +94,7 @@ final class RebuildProblemFinder {
                 .map(generation -> ProblemKind.REBUILD_STALLED.problem(
                         name,
                         "the rebuild of " + name + " cannot switch while events keep arriving",
-                        "the child's delay was shortened to " + duration(delay) + ", but " + generation.child()
+                        "the handler's delay was shortened to " + duration(delay) + ", but " + generation.child()
                                 + " keeps " + duration(generation.delay()),
                         "Run `fanout rebuild --cancel " + name + "`, and start the rebuild again."));
     }
@@ -118,7 +121,7 @@ final class RebuildProblemFinder {
                     name,
                     name + " is being rebuilt",
                     firstLine(child.rebuild().get().toString()),
-                    "Its store is incomplete until the rebuild ends: see `fanout rebuild --follow " + name + "`."));
+                    "Wait until the rebuild ends: see `fanout rebuild --follow " + name + "`."));
         }
         Optional<Rebuild> latest = store.rebuilds().latest(name);
         if (latest.filter(rebuild -> !isStillIncomplete(name, rebuild)).isPresent()) {
@@ -126,14 +129,13 @@ final class RebuildProblemFinder {
         }
         long lost = child.sum(Status.Child::lost);
         String cause = lost > 0
-                ? "retention removed " + count(lost, "event") + " before the child read them"
+                ? "retention removed " + count(lost, "event") + " before it read them"
                 : child.partitions().stream()
                         .flatMap(partition -> partition.drill().flatMap(Status.Drill::difference).stream())
                         .findFirst()
                         .map(difference -> "a drill found a difference: " + firstLine(difference))
                         .orElse(
-                                "it may lack events for one of these reasons: a release or service with another filter passed them, "
-                                        + "its store was emptied, the database was restored, or a rebuild was cancelled or forced");
+                                "the database was restored, its data was emptied, a rebuild was cancelled or forced, or another filter skipped events");
         boolean isExpected = lost > 0
                 && heldLogs.dropsBehind(child.attachment())
                 && child.partitions().stream()
@@ -154,22 +156,18 @@ final class RebuildProblemFinder {
         }
         ProblemKind kind = lost > 0 ? ProblemKind.LOST_RECORDS : ProblemKind.NEEDS_REBUILD;
         String resolve = "`fanout resolve " + kind.id();
-        String remedy = "Run `fanout rebuild " + name + "`, or accept the loss with " + resolve + " " + name + "`.";
-        if (!child.attachment().isProjection()
-                || live.stream().anyMatch(node -> Announcements.lacksReset(node, name))) {
-            remedy = "Check its effects, because it has no reset() for a rebuild. Then accept the loss with "
-                    + resolve + " " + name + "`, or for every child with " + resolve
-                    + " --all`. Resolving delivers no missed event.";
-        }
+        String accept = " Only if losing the events is acceptable, run " + resolve + " " + name + "`";
+        String remedy = child.attachment().isProjection()
+                        && live.stream().noneMatch(node -> Announcements.lacksReset(node, name))
+                ? "Run `fanout rebuild " + name + "`." + accept + " instead."
+                : "It has no reset(), so check its effects." + accept + " or " + resolve + " --all`.";
         if (unconfirmed == null) {
             unconfirmed = store.promotions().map(Promotions::unconfirmed).orElse(List.of());
         }
         if (unconfirmed.contains(name)) {
             isExpected = false;
-            cause = "the database was restored, upgraded or moved, and fanout cannot know whether commits were lost";
-            remedy =
-                    "After a planned upgrade or switchover that lost nothing, run `fanout upgraded` once for all children."
-                            + " After a restore or failover: " + remedy;
+            cause = "the database was restored or moved, and fanout cannot know whether commits were lost";
+            remedy = "After a planned move that lost nothing, run `fanout upgraded` once. Otherwise: " + remedy;
         }
         return Optional.of(kind.problem(!isExpected, name, name + " needs a rebuild", cause, remedy));
     }

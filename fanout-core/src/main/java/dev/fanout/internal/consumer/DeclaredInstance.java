@@ -197,8 +197,7 @@ final class DeclaredInstance {
             awaitsNode = write(Filters.union(now.filter(), spec.filter()));
             report(
                     ProblemKind.INSTANCE_FILTER_NARROWED,
-                    "another process narrowed the instance's filter, and this one has restored it. Events that only the"
-                            + " wider filter accepts were not enqueued meanwhile",
+                    "another process narrowed the instance's filter, so some events were not enqueued until this one restored it",
                     "Check whether such events were appended. Upgrade fanout in all processes, and do not register a declared"
                             + " instance");
         } else if (awaitsNode && !isNode) {
@@ -431,10 +430,8 @@ final class DeclaredInstance {
         }
         report(
                 ProblemKind.ITEMS_UNHANDLED,
-                "no running release handles items of the types " + unhandledTypes
-                        + ", so they are dead; Queue.depths counts the dead items, and Queue.dead lists them",
-                "Deploy a release that handles them, then requeue the dead items. Discard them if their"
-                        + " handler was removed on purpose");
+                "no running release handles items of the types " + unhandledTypes + ", so they are dead",
+                "Deploy a release that handles them, then requeue the dead items");
         return Outcome.park("no running release handles items of type '" + event.type() + "'");
     }
 

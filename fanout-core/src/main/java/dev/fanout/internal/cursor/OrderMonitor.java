@@ -284,12 +284,9 @@ public final class OrderMonitor {
         String subject = IncompleteRebuilds.subject(attachment.declared(), attachment.generation());
         return ProblemKind.ORDER_BROKEN.problem(
                 subject,
-                cause + ", so a read model that joins entities may be wrong",
-                "Run `fanout rebuild " + RemedyTemplate.CHILD + "` once the cause is fixed. If a foreign key failed,"
-                        + " let the handler insert the missing row. With joins(true) or"
-                        + " joins = \"true\", that failure holds too; strictOrder lets no event pass. If the child joins nothing, declare joins(false), or run"
-                        + " `fanout resolve order_broken "
-                        + IncompleteRebuilds.subject(RemedyTemplate.CHILD, attachment.generation())
-                        + "`.");
+                cause,
+                "Run `fanout rebuild " + RemedyTemplate.CHILD
+                        + "` once the cause is fixed. If a foreign key failed, let the handler insert the missing row. If it joins nothing, declare joins(false), or run `fanout resolve order_broken "
+                        + IncompleteRebuilds.subject(RemedyTemplate.CHILD, attachment.generation()) + "`.");
     }
 }

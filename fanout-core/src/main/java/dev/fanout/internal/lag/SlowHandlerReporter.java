@@ -36,12 +36,7 @@ public final class SlowHandlerReporter {
     /** A child that only matches the arrival rate would never catch up. */
     private static final double HEADROOM = 1.25;
 
-    private static final String ORDER = " Parallel calls keep the order only within each entity, so the handler must be"
-            + " thread-safe, and its writes safe in parallel.";
-
-    private static final String IN_FLIGHT =
-            " An instance's inFlight counts across all processes. Its default is high enough for"
-                    + " @FanoutConsumer(\"name\"), but is one replica's concurrency with queue =. Raise it to the total concurrency of all consumers.";
+    private static final String ORDER = " Calls must be thread-safe, and keep order only within each entity.";
 
     private static final int MAX_INSTANCES = 1_000;
     private static final int MAX_ITEMS = 100_000;
@@ -158,11 +153,10 @@ public final class SlowHandlerReporter {
     /** Never advises more partitions as the remedy, because a repartition leaves the backlog where it is. */
     private String remedy(Source source, Sample period, Status.Child own, List<Status.Child> partitions) {
         if (source.takesLists()) {
-            return "Make the handler faster, for example with one bulk write per list and a larger maxBatch. It takes"
-                    + " lists, so it cannot have a concurrency above 1.";
+            return "Make the handler faster, for example with one bulk write per list and a larger maxBatch.";
         }
         if (source.strictOrder()) {
-            return "Make the handler faster, or remove strictOrder or joins(true) and raise its concurrency." + ORDER;
+            return "Make the handler faster, or remove strictOrder or joins(true) and raise its concurrency, which keeps order only within each entity.";
         }
         List<Double> backlogs = partitions.stream()
                 .filter(partition -> partition.equals(own) || partition.lag().events() > 0)
@@ -171,31 +165,22 @@ public final class SlowHandlerReporter {
                 .toList();
         if (hasIdleThreads(source, period)) {
             return isOnFewEntities(source, own)
-                    ? "Make the handler faster. More than concurrency(" + source.concurrency() + ") would not"
-                            + " help, because the backlog is on few entities, and the events of an entity run one at a time."
-                    : "More threads would not help, because most are idle."
-                            + poolAdvice(source, source.concurrency() * backlogs.size())
-                            + " Look for calls that hang or fail.";
+                    ? "Make the handler faster. The backlog is on few entities, and the events of an entity run one at a time."
+                    : "Most threads are idle. Check for calls that hang or fail"
+                            + poolAdvice(source, source.concurrency() * backlogs.size()) + ".";
         }
         // The busiest partition decides, because events are not spread evenly.
         double needed = Collections.max(backlogs);
-        return advice(needed, source.concurrency(), 256)
-                + poolAdvice(source, target(needed, source.concurrency(), 256) * backlogs.size())
-                + (source.kind() == Kind.SERIAL
-                        ? " A @Transactional handler without concurrency runs one call at a time, so more partitions would"
-                                + " not help. An explicit concurrency, even of 1, counts per partition."
-                        : "");
+        return advice(
+                needed,
+                source.concurrency(),
+                256,
+                poolAdvice(source, target(needed, source.concurrency(), 256) * backlogs.size()));
     }
 
     /** By default, transactional calls share half of the pool, and a child leaves one of those connections to the others. */
     private static String poolAdvice(Source source, int calls) {
-        return source.kind() == Kind.PLAIN
-                ? ""
-                : " Each parallel call has its own transaction. To run " + calls
-                        + " in one process, use a maximumPoolSize of"
-                        + " at least " + 2 * (calls + 1)
-                        + ", and more beside other busy handlers. If transactionalDeliveries is"
-                        + " set or the pool is not HikariCP, set that to half as many.";
+        return source.kind() == Kind.PLAIN ? "" : ", and a maximumPoolSize of at least " + 2 * (calls + 1);
     }
 
     /** One item that is retried makes a queue old, so the backlog must also take long to handle. */
@@ -208,11 +193,12 @@ public final class SlowHandlerReporter {
                         source,
                         period,
                         hasIdleThreads(source, period)
-                                ? "More threads would not help, because most are idle." + IN_FLIGHT + " That is "
-                                        + source.concurrency() + " times the number of replicas." + ORDER
-                                        + " If inFlight is that high, check whether a few entities have most items."
-                                : advice(period.needed(queue.items(), queue.age()), source.concurrency(), 1000)
-                                        + " Replicas may share that concurrency." + IN_FLIGHT));
+                                ? "If all threads are busy, raise the concurrency. Otherwise few entities have most items, or inFlight is below all consumers' total concurrency."
+                                : advice(
+                                        period.needed(queue.items(), queue.age()),
+                                        source.concurrency(),
+                                        1000,
+                                        ", and an inFlight for all consumers")));
     }
 
     private static long running(Source source, Sample period) {
@@ -248,14 +234,12 @@ public final class SlowHandlerReporter {
         return (int) Math.min(most, needed > current ? Math.ceil(needed) : 2 * current);
     }
 
-    private static String advice(double needed, int current, int most) {
-        String text = needed > most
-                ? "Make the handler faster: even concurrency(%d) would not keep up with the rate at which the backlog arrived."
-                : (needed > current
-                                ? "To keep up with the rate at which the backlog arrived"
-                                : "The child is catching up. To catch up sooner")
-                        + ", use concurrency(%1$d), or concurrency = \"%1$d\" in a Spring annotation.";
-        return format(text, target(needed, current, most)) + ORDER;
+    private static String advice(double needed, int current, int most, String also) {
+        int target = target(needed, current, most);
+        return needed > most
+                ? "Make the handler faster: even concurrency(" + most + ") would not keep up."
+                : "To catch up, use concurrency(" + target + ") (in Spring, `concurrency = \"" + target + "\"`)" + also
+                        + "." + ORDER;
     }
 
     private void reportPool(Source source, Sample period) {
@@ -263,22 +247,19 @@ public final class SlowHandlerReporter {
                 source,
                 period,
                 StoredCauses.SLOW_HANDLER
-                        + "longer because it waits for the connection pool, where it gives way to requests; connections held: "
+                        + "longer because it waits for the connection pool; connections held: "
                         + times.poolLimiter().describeHolders(),
-                "Raise the pool's maximumPoolSize, or hold connections for less time. More threads or partitions would not"
-                        + " help. If requests may wait for handlers, set Settings.poolLimiter(false) or"
-                        + " fanout.pool-limiter=false.");
+                "Raise the pool's maximumPoolSize, or hold connections for less time. If requests may wait, set Settings.poolLimiter(false) or fanout.pool-limiter=false.");
     }
 
     private void report(Source source, Sample period, String remedy) {
         long perCall = period.nanos() / period.calls();
-        String cause = StoredCauses.SLOW_HANDLER + format(perCall < 10_000_000 ? "%.2f" : "%.0f", perCall / 1e6)
-                + " ms per call, and runs " + running(source, period) + " at a time"
-                + switch (source.kind()) {
-                    case CONSUMER -> " per consumer";
-                    case SERIAL -> " across all partitions and processes";
-                    default -> " per partition";
-                };
+        String cause = StoredCauses.SLOW_HANDLER
+                + String.format(Locale.ROOT, perCall < 10_000_000 ? "%.2f" : "%.0f", perCall / 1e6)
+                + " ms per call, and "
+                + (source.kind() == Kind.SERIAL
+                        ? "runs 1 at a time across all partitions"
+                        : "uses " + running(source, period) + " of " + source.concurrency() + " threads on average");
         store(source, period, cause, remedy);
     }
 
@@ -291,9 +272,5 @@ public final class SlowHandlerReporter {
                 .report(
                         ProblemKind.LATE.problem(source.child(), cause, remedy),
                         StallReporter.VALIDITY.plusNanos(2 * perCall));
-    }
-
-    private static String format(String format, Number number) {
-        return String.format(Locale.ROOT, format, number);
     }
 }

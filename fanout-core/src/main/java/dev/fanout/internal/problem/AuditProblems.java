@@ -25,8 +25,8 @@ public final class AuditProblems {
         if (audit.findings() > 0) {
             problems.add(ProblemKind.AUDIT_FINDINGS.problem(
                     name,
-                    "the store is wrong: " + audit.missing() + " missing, " + audit.different() + " different and "
-                            + audit.excess() + " excess entries",
+                    "the audited data is wrong: " + audit.missing() + " missing, " + audit.different()
+                            + " different and " + audit.excess() + " excess entries",
                     "List them with `fanout audit " + name + "`, and find their cause. " + correction(audit)));
         }
         audit.repairRefusal()
@@ -35,8 +35,7 @@ public final class AuditProblems {
                         why,
                         "Correct the cause, and check that the expected values are right. "
                                 + (audit.repairable()
-                                        ? "Then run `fanout audit repair " + name
-                                                + "`, which asks you to confirm the number of entries, or correct the store in another way."
+                                        ? "Then run `fanout audit repair " + name + "`, which asks you to confirm."
                                         : correction(audit)))));
         if (audit.state() == State.STOPPED) {
             problems.add(ProblemKind.AUDIT_STOPPED.problem(
@@ -47,10 +46,12 @@ public final class AuditProblems {
             return problems;
         }
         audit.error()
-                .ifPresent(why -> problems.add(ProblemKind.AUDIT_FAILING.problem(
-                        name,
-                        "the audit cannot run: " + why,
-                        "Check the audit's source and the connection to its store. The audit retries by itself.")));
+                .ifPresent(
+                        why -> problems.add(
+                                ProblemKind.AUDIT_FAILING.problem(
+                                        name,
+                                        "the audit cannot run: " + why,
+                                        "Check the audit's source and the connection to the audited system. The audit retries by itself.")));
         if (overdue) {
             problems.add(ProblemKind.AUDIT_OVERDUE.problem(
                     name,
@@ -58,7 +59,7 @@ public final class AuditProblems {
                             .map(pass -> "no pass has been completed since " + pass.completedAt())
                             .orElse("no pass has been completed yet"),
                     audit.state() == State.WAITING
-                            ? "Attach the child, or let its rebuild finish."
+                            ? "Attach the handler, or let its rebuild finish."
                             : "Raise the audit's rowsPerSecond or overdueAfter."));
         }
         audit.lastPass()
@@ -66,7 +67,7 @@ public final class AuditProblems {
                 .ifPresent(pass -> problems.add(ProblemKind.AUDIT_INCOMPLETE.problem(
                         name,
                         "the last pass could not judge " + pass.skipped() + " of " + pass.checked() + " entries",
-                        "Check that the child runs and has no parked entities, that the history keeps the newest events, and that the"
+                        "Check that the handler runs and has no parked entities, that the history keeps the newest events, and that the"
                                 + " same row always gives the same content.")));
         if (limitations != null) {
             problems.add(ProblemKind.AUDIT_PARTIAL.problem(
@@ -81,7 +82,7 @@ public final class AuditProblems {
     private static String correction(Summary audit) {
         String first = audit.repairable()
                 ? "Then run `fanout audit repair " + audit.name() + "`"
-                : "The audit only reads this store, so correct the entries yourself";
-        return first + (audit.shadow() ? "." : ", or rebuild the child.");
+                : "The audit only reads this data, so correct the entries yourself";
+        return first + (audit.shadow() ? "." : ", or rebuild the handler.");
     }
 }

@@ -42,7 +42,7 @@ public final class IncompleteRebuilds {
     public static void report(Storage<?> store, Rebuilding rebuild, String reason, Supply supply) {
         Problem problem = ProblemKind.REBUILD_INCOMPLETE.problem(
                 subject(rebuild.child(), rebuild.generation()),
-                "the rebuilt store may lack data: " + reason,
+                reason,
                 // A rebuild has just read all that the history has, so another one alone changes nothing.
                 remedy(rebuild.generation(), supply.inclusion().isEmpty() ? Supply.PRUNED : supply));
         store.lag().report(problem, ProblemKind.UNTIL_RESOLVED);
@@ -50,21 +50,21 @@ public final class IncompleteRebuilds {
 
     /** Describes a generation that lacks events from before a {@linkplain Gains gain}. */
     public static Problem lacking(String child, int generation, String reason, Supply supply) {
-        return ProblemKind.REBUILD_INCOMPLETE.problem(
-                subject(child, generation), "the child lacks earlier events: " + reason, remedy(generation, supply));
+        return ProblemKind.REBUILD_INCOMPLETE.problem(subject(child, generation), reason, remedy(generation, supply));
     }
 
     /** The same supply MUST give the same remedy before and after a rebuild, so that it does not change once it is followed. */
     private static String remedy(int generation, Supply supply) {
         String resolve = "`fanout resolve rebuild_incomplete " + subject(RemedyTemplate.CHILD, generation) + "`";
         if (supply.pruned()) {
-            return "A rebuild alone cannot supply the missing events. Import your current rows under a new event type, as the"
-                    + " recipe \"Add a read model later\" shows. Then run " + resolve + ".";
+            return "A rebuild alone cannot supply them. Import your current rows under a new event type (recipe \"Add a read model later\"). Then run "
+                    + resolve + ".";
         }
-        return (supply.window().isEmpty() ? "" : supply.window() + " ")
-                + (supply.inclusion().isEmpty()
-                        ? REBUILD + "."
-                        : "To get the events, " + supply.inclusion() + ". To do without, run " + resolve + ".");
+        String window = supply.window().isEmpty() ? "" : supply.window() + " ";
+        return supply.inclusion().isEmpty()
+                ? window + REBUILD + "."
+                : window + "Next, " + supply.inclusion() + "."
+                        + (supply.window().isEmpty() ? " Only if losing them is acceptable, run " + resolve + "." : "");
     }
 
     /** Ends the report of a generation that was emptied or dropped. */

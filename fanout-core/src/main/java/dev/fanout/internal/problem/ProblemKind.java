@@ -22,88 +22,94 @@ import java.util.stream.Collectors;
  * {@link #classify} to their reports when it reads them.
  */
 public enum ProblemKind {
-    NO_NODES(Rule.VARIES, """
+    NO_NODES(Rule.VARIES, "Nothing is lost.", """
             Nothing is delivered, because no node runs.
             Remedy: Start the application. If it runs, check its connection with `fanout doctor`."""),
-    DEAD_NODE(Rule.VARIES, """
+    DEAD_NODE(Rule.VARIES, "Nothing is lost.", """
             A registered node sends no heartbeat, as after a crash.
             Remedy: Restart it. Other nodes take over the children that they declare, and remove it after six lease
             lengths."""),
-    RELAY_STUCK(Rule.ERROR, """
+    RELAY_STUCK(Rule.ERROR, "Nothing is lost.", """
             Committed events do not leave the outbox, because their lane has no relay or is not draining.
             Remedy: Check the nodes' logs, and run `fanout doctor`."""),
-    RELAY_LATE(Rule.WARNING, """
+    RELAY_LATE(Rule.WARNING, "Nothing is lost.", """
             Events wait in the outbox, but the relay is catching up, as after an import.
             Remedy: If it lasts, run `fanout doctor`, or [add
             lanes](scaling.md)."""),
-    LISTEN_DOWN(Rule.WARNING, """
+    LISTEN_DOWN(Rule.WARNING, "Nothing is lost.", """
             Events arrive up to a second late, because this process has had no LISTEN connection for 30 s and polls
             instead (`Status.deaf()`). The database answers.
             Remedy: Check [`direct(..)`](database.md#size-the-pool) and the connection limits."""),
-    UNOWNED(Rule.VARIES, """
+    UNOWNED(Rule.VARIES, "Nothing is lost.", """
             The child receives nothing, because no live node declares it, or the nodes have given it up, as after
             `Outcome.unknown`. `FanoutListener.unowned` reports it too.
             Remedy: Start a node that runs the child. After a rollback of `renamedFrom`,
             [rename it back](changing-streams.md#rename-a-handler-or-queue). If you forgot `renamedFrom`, detach the new name and deploy it.
-            The new name's events then repeat, so rebuild a read model.
+            The new name's events then repeat, so rebuild a read model. A detached queue keeps its name, so deploy a third, unused one.
             Only if you removed it, run `fanout detach CHILD`, which drops its unread events."""),
-    STORE_DOWN(Rule.VARIES, """
+    STORE_DOWN(Rule.VARIES, "Nothing is lost.", """
             Deliveries fail. The store may be down, or the handler may fail for a single event. The cause is
             the root exception; `starved:` means that a queue's handler fails for every item. While other events of
             the partition keep succeeding, the status shows `late` or `parked_events` instead, unless a call hangs or the event
             [holds its tenant](guarantees.md#when-an-earlier-event-fails).
-            Remedy: Fix the cause. fanout retries, and may park an event that keeps failing."""),
-    HANDLER_FAILING(Rule.VARIES, """
+            Remedy: Fix the cause. fanout retries, and may park an event that keeps failing. If the event needs earlier events that
+            the handler lacks, rebuild it; a refusal says which event to give up first."""),
+    HANDLER_FAILING(Rule.VARIES, "Nothing is lost.", """
             Deliveries fail with an exception that points to the code or the event, such as a `NullPointerException`,
             a value too long for its column or an optimistic-lock conflict.
             The gauge `fanout_store_down` counts this kind too.
             Remedy: Fix the handler or filter. fanout retries, and may park the event. A join holds its partition or the event's tenant instead,
-            until the event succeeds or you give it up. If an event arrives
+            until the event succeeds or you give it up. If the join is inferred, other tenants continue up to a limit, and the count of
+            waiting events includes their applied events. If the handler joins nothing, declare `joins(false)`. If an event arrives
             [before the one that creates its parent row](guarantees.md#when-an-earlier-event-fails), let the handler insert the missing row."""),
-    STUCK(Rule.ERROR, """
+    STUCK(Rule.ERROR, "Nothing is lost.", """
             The lag does not fall, because the handler hangs or is too slow. The cause names a recent failure, if any.
             Remedy: Raise the `concurrency` if the problem advises that. Otherwise look for a hanging call in the
-            owner's thread dump, and run `fanout doctor`."""),
-    LATE(Rule.WARNING, """
+            owner's thread dump, and run `fanout doctor`. If an event kills its process, fanout parks it within five deaths."""),
+    LATE(Rule.WARNING, "Nothing is lost.", """
             Events reach this child over 30 seconds late. That is normal after an import. The cause names a recent
             failure, if any.
             If the child spends most of its time in its handler, the problem gives the time per call, and the
-            `concurrency` and the pool size that would keep up.
+            `concurrency` and the pool size that would keep up. Each parallel call of a transactional handler has its own
+            transaction, so other busy handlers need a larger pool. If `transactionalDeliveries` is set or the pool is not HikariCP,
+            set that to half of the advised size. More partitions do not help a `@Transactional` handler without `concurrency`.
+            The generation that a rebuild fills is late only if a delivery has failed.
             Remedy: Wait while the lag falls. If it lasts, the handler is slower than your writes: [increase its
             throughput](handlers.md#run-calls-in-parallel)."""),
     PAUSED(Rule.VARIES, "Nothing is lost.", """
             The child receives nothing, because it was paused. It is an error once events have waited for 30 seconds.
             Remedy: Run `fanout resume CHILD`."""),
-    THROTTLED(Rule.WARNING, """
+    THROTTLED(Rule.WARNING, "Nothing is lost.", """
             The child is late because of its [rate limit](rate-limits.md).
             Remedy: Accept the lag, or run `fanout rate set`."""),
-    PARKED_EVENTS(Rule.VARIES, """
+    PARKED_EVENTS(Rule.VARIES, "No parked event is lost.", """
             An entity's event failed, so fanout holds it back with that entity's later events. Other entities
             continue. It is only a warning while every parked entity waits for an [automatic retry](failures.md), which by
             default follows every exception for three days. A child with
             [`maxAttempts`](failures.md#stop-after-n-attempts) parks an entity at its first failure, and the wait for its
-            fallback is a warning too.
+            fallback is a warning too. A failure before the handler's method, such as an undecodable payload, never counts as an
+            attempt. A lock timeout, lost connection or shutdown in the delivery's transaction counts only after `undecidedFor`.
             Remedy: Run `fanout parked list`, fix the cause, and [requeue or
             discard](recovery.md#requeue-or-discard-parked-events)."""),
-    ORDER_NOT_STRICT(Rule.WARNING, """
+    ORDER_NOT_STRICT(Rule.WARNING, "Nothing is lost, but data may be wrong.", """
             Events can pass each other despite a [strict order](guarantees.md#keep-a-strict-order), because a stream was
             repartitioned, or an entity was parked without the option.
             Remedy: Return to one partition, or requeue the parked events. Then rebuild the handler."""),
-    ORDER_BROKEN(Rule.WARNING, """
+    ORDER_BROKEN(Rule.WARNING, "Nothing is lost, but data may be wrong.", """
             A read model that joins entities may be wrong, because an event [passed one of another entity
             type](guarantees.md#when-an-earlier-event-fails), or a repartition gave up a strict order. The cause names the
             first such event. The subject is `CHILD`, or `CHILD@N` for a later generation.
             Remedy: Fix the failure, and rebuild the handler. Declare `joins(true)` to make a violated foreign key hold too,
             `strictOrder` to let no event pass, or `joins(false)` if the child joins nothing."""),
-    RETENTION_NEAR(Rule.WARNING, """
+    RETENTION_NEAR(Rule.WARNING, "Events may be lost.", """
             A child or queue that declares `dropBehind` is about to lose an unread event, which has used 80% of the
             [retention](projections.md#keep-the-log-longer).
             Remedy: Let it catch up, or deploy it without `dropBehind`."""),
-    LOG_HELD(Rule.WARNING, """
+    LOG_HELD(Rule.WARNING, "Nothing is lost.", """
             The log grows, because a child or queue instance has not read records that are older than the
             [retention](projections.md#keep-the-log-longer). A handler that was removed without a detach does that too. Nothing is lost.
-            Remedy: Resume it or let it catch up. If it is obsolete, detach the child or remove the instance. If it may miss
-            events, declare `dropBehind`."""),
+            Remedy: Resume it or let it catch up. Only if losing its unread events is acceptable, detach the child, remove the
+            instance, or declare `dropBehind`."""),
     HISTORY_HELD(Rule.WARNING, """
             The history grows, because a rebuilding or lagging child has held back its [policy](history.md) for an
             hour.
@@ -125,15 +131,15 @@ public enum ProblemKind {
     HIBERNATE_TENANT(Rule.ADVICE, """
             A handler may use Hibernate without a tenant, because fanout's threads lack your thread-local one.
             Remedy: Define a [`DeliveryContext`](tenants.md#set-the-tenant-around-a-delivery) bean."""),
-    LOST_RECORDS(Rule.VARIES, """
+    LOST_RECORDS(Rule.VARIES, "Unread events were lost.", """
             The store lacks events, because they expired under `dropBehind` or were deleted before the child read them.
             It is only a warning if the child declares `dropBehind`.
             Remedy: Run `fanout rebuild CHILD`. Without a reset, let the child run, and accept the loss with `fanout resolve`."""),
-    NEEDS_REBUILD(Rule.ERROR, """
+    NEEDS_REBUILD(Rule.ERROR, "Data may be lost or wrong.", """
             The store is incomplete or wrong, [for example](rebuild.md#when-a-handler-needs-a-rebuild) after a
             database restore.
             Remedy: Run `fanout rebuild CHILD`. For handlers without `reset()`, check their effects and run
-            `fanout resolve needs_rebuild --all`. After a [PostgreSQL upgrade](restore.md#upgrade-postgresql) that lost
+            `fanout resolve needs_rebuild --all`, which delivers no missed event. After a [PostgreSQL upgrade](restore.md#upgrade-postgresql) that lost
             nothing, run `fanout upgraded` instead."""),
     LATE_START(Rule.ERROR, """
             A `fromBeginning()` projection lacks the oldest events, which the log no longer held.
@@ -146,7 +152,7 @@ public enum ProblemKind {
             without their rows.
             Remedy: Restore the database from a backup. Or rebuild the handlers, and run `fanout resolve data_lost
             SCHEMA`."""),
-    STORE_EMPTIED(Rule.VARIES, """
+    STORE_EMPTIED(Rule.VARIES, "It stays lost until a rebuild.", """
             The store lacks its data, because it was [emptied, recreated or
             replaced](rebuild.md#detect-an-emptied-store). It is only a warning for a generation before its switch.
             Remedy: Rebuild the handler. Repeat a rebuild that was running."""),
@@ -164,59 +170,65 @@ public enum ProblemKind {
     STORE_UNCHECKED(Rule.WARNING, """
             `storeId()` fails, so fanout cannot tell whether the store was emptied.
             Remedy: Check the connection to the store, and the account's permissions."""),
-    REBUILDING(Rule.WARNING, """
+    REBUILDING(Rule.WARNING, "No event is lost, but its data is incomplete.", """
             The store is incomplete until its rebuild ends.
             Remedy: Wait with `fanout rebuild --follow CHILD`."""),
     BACKFILL_WAITING(Rule.WARNING, """
             A `fromHistory()` child receives nothing yet, or a stream does not yet get the events that it
             [includes](../recipes/add-a-read-model.md#during-the-deploy).
             Remedy: Finish the rollout, and let running rebuilds end."""),
-    REBUILD_FAILING(Rule.VARIES, """
+    REBUILD_FAILING(Rule.VARIES, "No event is lost.", """
             A rebuild fails and retries. It is an error if the reset or backfill is stuck.
             Remedy: Fix the cause, give up the event that it names, or run `fanout rebuild --cancel CHILD`. A
             [failing reset](rebuild.md#when-the-reset-fails) stops delivery, and cannot be cancelled if events were parked."""),
-    REBUILD_STALLED(Rule.WARNING, """
+    REBUILD_STALLED(Rule.WARNING, "No event is lost.", """
             Comparing or dropping a generation has failed or hung for a minute, or the child's delay was shortened
             during a blue/green rebuild.
             Remedy: See the owner's log or thread dump. After a change of delay, cancel the rebuild and start it
             again."""),
-    REBUILD_INCOMPLETE(Rule.WARNING, """
+    REBUILD_INCOMPLETE(Rule.WARNING, "Data may be missing.", """
             A store may lack [pruned data](history.md#rebuild-after-latest), events that went to other streams, or
             events from before a read model or a `fromHistory` child accepted them. The subject is `CHILD`, or `CHILD@N` for a later generation.
             Remedy: After the rollout, run `fanout rebuild CHILD`. For other streams, [follow the printed remedy](../recipes/add-a-read-model.md).
+            A replacement handler has no `renamedFrom`, and you detach the old one. A `@FanoutHandler` without `stream` needs no
+            inclusion. A history window refuses a rebuild, so end it first.
             If events were pruned, [import your current rows](../recipes/add-a-read-model.md#if-the-history-is-pruned) instead, and
             run `fanout resolve rebuild_incomplete CHILD`. If no release needs the events, even after a rollback, only resolve it."""),
-    SWITCH_BLOCKED(Rule.WARNING, """
+    SWITCH_BLOCKED(Rule.WARNING, "No live data is lost.", """
             The old generation keeps serving, because a blue/green switch would lose events, their effects or rows, or has failed.
             Remedy: [Requeue, cancel or force the switch](rebuild.md#when-the-switch-is-blocked)."""),
-    DEAD_QUEUE_ITEMS(Rule.ERROR, """
+    DEAD_QUEUE_ITEMS(Rule.ERROR, "No dead item is lost.", """
             Items are dead because their handler failed, or are requeued and have not succeeded yet. In a FIFO queue, an
             item whose retries have ended holds back its entity.
             Remedy: Run `fanout queue dead`, fix the cause, and requeue or discard."""),
-    UNCONSUMED_QUEUE(Rule.WARNING, """
+    UNCONSUMED_QUEUE(Rule.WARNING, "Nothing is lost.", """
             Items accumulate, because an instance has had no consumer for 5 minutes.
-            Remedy: Start the consumer, or remove the instance."""),
-    QUEUE_LATE(Rule.ADVICE, """
+            With `backOffByInstance`, the instance may instead be waiting out a deferral.
+            Remedy: Start the consumer. Only if losing its items is acceptable, remove the instance."""),
+    QUEUE_LATE(Rule.ADVICE, "Nothing is lost.", """
             Items wait for over 30 seconds, because the consumer's handler is busy. That is normal for a queue of long
             jobs. The problem gives the time per call.
             Remedy: If the items should arrive sooner, raise the consumer's `concurrency` and the instance's `inFlight`
-            as the problem says."""),
-    QUEUE_ITEMS_STALLED(Rule.WARNING, """
+            as the problem says. Replicas may share that concurrency. `inFlight` counts across all processes, so it must cover the
+            concurrency of all consumers. Its default does for `@FanoutConsumer("name")`, but is one replica's concurrency with `queue`."""),
+    QUEUE_ITEMS_STALLED(Rule.WARNING, "Nothing is lost.", """
             An item keeps returning: it was delivered three times, and is 30 s old with a failure or 5 minutes old
             without one.
-            Remedy: Fix the cause, or return `Outcome.park`."""),
-    QUEUE_INSTANCES_FAILING(Rule.WARNING, """
+            Remedy: Fix the cause, or return `Outcome.park`. Only if losing the item is acceptable, [give up its
+            event](recovery.md#requeue-or-discard-parked-events) with `fanout parked discard QUEUE TYPE ID --event-version N`, which
+            also takes an item that is being retried."""),
+    QUEUE_INSTANCES_FAILING(Rule.WARNING, "Nothing is lost.", """
             Every call for some instances has failed for 30 s, as when their endpoints are down. The other instances
             continue.
             Remedy: Run `fanout queue failing QUEUE`. The retries are automatic; pause or remove an instance that stays down.
             If each instance is one target, declare `backOffByInstance` to call it less often."""),
-    QUEUE_HANDLER_HANGING(Rule.WARNING, """
+    QUEUE_HANDLER_HANGING(Rule.WARNING, "Nothing is lost.", """
             A handler call has run for 5 min and for longer than its lease.
             Remedy: Take a thread dump, or raise the lease."""),
-    QUEUE_FILTER_FAILING(Rule.ERROR, """
+    QUEUE_FILTER_FAILING(Rule.ERROR, "Nothing is lost.", """
             An instance lacks events, because its filter function fails.
             Remedy: Fix the function. Requeue what it parked if the retries have ended."""),
-    QUEUE_LOST_RECORDS(Rule.VARIES, """
+    QUEUE_LOST_RECORDS(Rule.VARIES, "Events may be lost.", """
             An instance missed events, because they expired before it read them.
             It is only a warning if the queue declares `dropBehind`.
             Remedy: Repair what its consumer missed. Then run `fanout resolve queue_lost_records QUEUE`."""),
@@ -229,22 +241,23 @@ public enum ProblemKind {
             A consumer of `ALL_INSTANCES` skipped items without a method.
             Remedy: Add the method and enqueue the events again, or narrow the instances' filters. Then run `fanout
             resolve`."""),
-    TIMER_REFUSED(Rule.ERROR, """
+    TIMER_REFUSED(Rule.ERROR, "The timer is not lost.", """
             A [timer](timers.md)'s append fails, for example because its stream was deleted. The timer is retried
             with `retryBackoff`, and blocks no other. The status lists the oldest 20.
-            Remedy: Fix the cause, or run `fanout cancel-timer KEY`."""),
-    TIMER_DROPPED(Rule.ADVICE, """
+            `fanout timers --refused` lists all.
+            Remedy: Fix the cause. Only if losing the timer is acceptable, run `fanout cancel-timer KEY`."""),
+    TIMER_DROPPED(Rule.ADVICE, "Its event is lost.", """
             A timer of a deleted entity was dropped in the last day. The status shows the last one of each entity
             type, and the log names all.
             Remedy: Cancel an entity's timers when you delete it. Then run `fanout resolve`."""),
-    TIMER_SKIPPED(Rule.WARNING, """
+    TIMER_SKIPPED(Rule.WARNING, "Timers may be lost, or fire although cancelled.", """
             A rebuild ignored a `schedule` or `cancel` of a child that may have missed events: it started late,
             needed a rebuild, had discarded events, was switched with parked ones, or had a narrower filter. The subject is the child,
             and the warning does not expire.
             Remedy: Schedule and cancel the timers from your own data, then call `fanout.resolve(kind, subject)`.
             Or rebuild with [`SIDE_EFFECTS`](rebuild.md#side-effects), which also repeats emails and sets fired or
             cancelled timers again."""),
-    TIMERS_OVERDUE(Rule.ERROR, """
+    TIMERS_OVERDUE(Rule.ERROR, "No timer is lost.", """
             A timer has not fired although it has been due for a minute.
             Remedy: Start a node, let it work off its backlog, or end the transaction that locks the timer or its
             entity."""),
@@ -258,29 +271,29 @@ public enum ProblemKind {
     SUBSCRIBER_FAILING(Rule.WARNING, """
             A subscriber threw or met an unreadable event in the last minute, and received a gap.
             Remedy: Fix the cause, which that process has logged."""),
-    AUDIT_FINDINGS(Rule.ERROR, """
+    AUDIT_FINDINGS(Rule.ERROR, "Entries may be lost or wrong.", """
             The store has missing, different or excess entries, as after a manual edit or a forgotten `append`.
             Remedy: [List them, find the cause and repair](audit.md#repair-the-findings)."""),
-    AUDIT_FAILING(Rule.WARNING, """
+    AUDIT_FAILING(Rule.WARNING, "Lost or wrong entries may go unnoticed.", """
             The source or store cannot be read, or no entry's expected content is known.
             Remedy: Fix the source or the connection. The audit retries."""),
-    AUDIT_STOPPED(Rule.WARNING, """
+    AUDIT_STOPPED(Rule.WARNING, "Lost or wrong entries may go unnoticed.", """
             The store is unchecked, because no node has run the audit for a minute.
             Remedy: Start a node. For an obsolete audit, run `fanout audit remove NAME` or `audits().remove(name)`."""),
-    AUDIT_OVERDUE(Rule.WARNING, """
+    AUDIT_OVERDUE(Rule.WARNING, "Lost or wrong entries may go unnoticed.", """
             The last complete pass is too old, because the audit is slow or waits.
             Remedy: Raise `rowsPerSecond` or `overdueAfter`. If the audit waits, attach the child or finish its
             rebuild."""),
-    AUDIT_REPAIR_REFUSED(Rule.ERROR, """
+    AUDIT_REPAIR_REFUSED(Rule.ERROR, "Entries may be lost or wrong.", """
             Findings remain, because the repair exceeded its cap, the source was empty, or an entry could not be
             written safely.
             Remedy: Correct the cause, and check the expected values. Then repair with a sufficient `--max`, or
             correct the store yourself."""),
-    AUDIT_INCOMPLETE(Rule.WARNING, """
+    AUDIT_INCOMPLETE(Rule.WARNING, "Lost or wrong entries may go unnoticed.", """
             The last pass skipped over a tenth of the entries.
             Remedy: Check that the child runs without parked entities, the history keeps the newest events, and a
             row always gives the same content."""),
-    AUDIT_PARTIAL(Rule.ADVICE, """
+    AUDIT_PARTIAL(Rule.ADVICE, "Lost or wrong entries may go unnoticed.", """
             The store hides some faults from the audit, and names them in `limitations()`.
             Remedy: Remove the limitation, or set `allowPartial`."""),
     DOCUMENT_TRIGGER(Rule.ERROR, """
@@ -395,10 +408,10 @@ public enum ProblemKind {
             Remedy: Declare the stream in the publisher, or let it include the others. If you intend this, set the
             handler's `stream`, or append with `publish(..)`. Then run `fanout resolve`. A stream's report returns only
             for another entity type or a new child."""),
-    ITEMS_UNHANDLED(Rule.ERROR, """
+    ITEMS_UNHANDLED(Rule.ERROR, "No dead item is lost.", """
             In the last day, items became dead because no running release handles their types.
             Remedy: Deploy the handler and requeue, unless you removed it on purpose. Then run `fanout resolve`."""),
-    INSTANCE_FILTER_NARROWED(Rule.WARNING, """
+    INSTANCE_FILTER_NARROWED(Rule.WARNING, "Events may be lost.", """
             Another process narrowed a declared instance's filter for a while.
             Remedy: Check for missed events. Upgrade all processes, and do not `register` a declared instance. Then
             run `fanout resolve`."""),
@@ -407,7 +420,7 @@ public enum ProblemKind {
             Remedy: Create the index that the problem names.""");
 
     /** The cause of {@link #UNOWNED} for a child that may be obsolete. */
-    public static final String UNDECLARED = "no running node declares this child";
+    public static final String UNDECLARED = "no running node declares it";
 
     /** The validity of a report that only a repair or an operator ends. */
     public static final Duration UNTIL_RESOLVED = Duration.ofDays(36_500);

@@ -101,7 +101,7 @@ public final class ProblemTree {
                                         WAITING,
                                         name,
                                         Severity.WARNING,
-                                        name + " waits for " + cause.subject().replace("lane/", "lane "),
+                                        name + " waits for " + cause.subject().replace("lane/", "the outbox relay "),
                                         cause.summary(),
                                         root(cause).remedy())));
             }
@@ -172,9 +172,9 @@ public final class ProblemTree {
                                         .anyMatch(other ->
                                                 ProblemKind.isUndeclared(other) && other.severity() == Severity.ERROR),
                                 "children",
-                                "some children have no node",
+                                "some handlers or queues have no node",
                                 "no running node declares them",
-                                "Start the nodes that declare them. If a child was renamed or is obsolete, follow its remedy in `fanout status --json`."));
+                                "Start the nodes that declare them. If one was renamed or is obsolete, follow its remedy in `fanout status --json`."));
     }
 
     /** Returns the problem that stops a child. */

@@ -37,7 +37,8 @@ public final class RebuildProblems {
         return ProblemKind.STORE_EMPTIED.problem(
                 serving,
                 attachment,
-                "the derived store was emptied, recreated or replaced, so it lacks events that were applied",
+                attachment + " has lost its data",
+                "its tables or index were emptied, recreated or replaced",
                 serving
                         ? "Run `fanout rebuild " + child + "`. After a running rebuild in place, run it again."
                         : "Run `fanout rebuild --cancel " + child + "`, and start the rebuild again.");
@@ -50,11 +51,7 @@ public final class RebuildProblems {
                 child,
                 "the rebuild of " + child + " is failing, and delivery has stopped",
                 cause,
-                "Fix the cause, or deploy a corrected reset(); the rebuild retries by itself, and delivery resumes."
-                        + " Events that were parked are no longer listed: the rebuild delivers them from the history,"
-                        + " as new events if they have never succeeded. `fanout rebuild --cancel " + child
-                        + "` is refused if it would lose their side effects. Otherwise it resumes delivery at once, but "
-                        + AFTER_CANCEL + ".");
+                "Fix the cause, or deploy a corrected reset(); the rebuild retries by itself. Events that were parked are no longer listed, and it delivers them from the history.");
     }
 
     /** Returns whether an operator can force a switch that is blocked for this cause. */
@@ -81,17 +78,18 @@ public final class RebuildProblems {
         String cancel = "`fanout rebuild --cancel " + child + "`";
         return switch (blocker) {
             case FAILURE ->
-                "Nothing has changed, and the handler continues. Remove the cause; fanout tries again within a minute. To give up, run "
-                        + cancel + ".";
+                "Nothing has changed. Remove the cause; fanout tries again within a minute."
+                        + (cause.contains("--cancel") ? "" : " To end the rebuild, run " + cancel + ".");
             case FEWER_ROWS ->
-                "Nothing has changed. If fewer rows are right, run `fanout rebuild --accept-fewer-rows " + child
-                        + "`. Otherwise run " + cancel + ".";
+                "Run " + cancel + ". Only if losing these rows is acceptable, run `fanout rebuild --accept-fewer-rows "
+                        + child + "` instead.";
             case null ->
-                !isForcible(cause)
-                        ? "Let a running deploy finish. If this remains, run " + cancel
-                                + ", and start the rebuild again."
-                        : "Fix the cause and requeue any parked entities, cancel the rebuild with " + cancel
-                                + ", or force the switch with `fanout rebuild --force-switch " + child + "`.";
+                isForcible(cause)
+                        ? "Fix the cause and requeue any parked entities, or run " + cancel
+                                + ". Only if losing these events is acceptable, run `fanout rebuild --force-switch "
+                                + child + "`."
+                        : "Let a running deploy finish. If this remains, run " + cancel
+                                + ", and start the rebuild again.";
         };
     }
 
@@ -108,7 +106,7 @@ public final class RebuildProblems {
             Rebuilding rebuild, boolean missed, boolean discarded, boolean parked, boolean effects) {
         String start = "not switching: " + Attachment.copyOf(rebuild.child(), rebuild.generation());
         if (missed) {
-            return Optional.of(start + " has lost events, because retention removed them or its store was emptied,"
+            return Optional.of(start + " has lost events, because retention removed them or its data was emptied,"
                     + " or another release's filter rejected them");
         }
         if (discarded) {
@@ -118,10 +116,8 @@ public final class RebuildProblems {
             return Optional.of(start + " has parked events that the serving generation has applied");
         }
         return effects
-                ? Optional.of(
-                        start + " has replayed events that " + rebuild.child()
-                                + " has parked, and a replay appends nothing, and neither"
-                                + " schedules nor cancels timers: requeue or discard them, or force the switch if they do none of that")
+                ? Optional.of(start + " has replayed events that " + rebuild.child()
+                        + " has parked, and a replay appends nothing, and neither schedules nor cancels timers")
                 : Optional.empty();
     }
 }

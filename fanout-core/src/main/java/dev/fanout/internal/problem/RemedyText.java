@@ -79,7 +79,7 @@ public final class RemedyText {
                 || all.stream()
                         .anyMatch(one ->
                                 one.lane() != own.lane() || layout.feeding(one).isPresent())) {
-            return "import the current state of the entities of the streams " + others + " into stream '" + own.name()
+            return "import the current state of " + others + " into stream '" + own.name()
                     + "', which cannot include them. " + rebuild;
         }
         // The starter names a default stream after an entity type, and may have to include it for a later handler.
@@ -94,12 +94,11 @@ public final class RemedyText {
                 .map(Layout.Stream::name)
                 .sorted()
                 .toList();
-        return "give the child a new name, fromHistory and an empty store, but no renamedFrom, and detach the old name."
-                + " Unless it is a @FanoutHandler without stream, "
+        return "replace the handler with a new, empty fromHistory one on "
                 + (hosts.isEmpty()
-                        ? "declare a new stream with `including(\"" + String.join("\", \"", names) + "\")`"
-                        : including(hosts.getFirst().name(), names))
-                + ", and let it read that";
+                        ? "a new stream with `including(\"" + String.join("\", \"", names) + "\")`"
+                        : hosts.getFirst().name() + ", and "
+                                + including(hosts.getFirst().name(), names));
     }
 
     private static long readers(Layout layout, Layout.Stream stream) {

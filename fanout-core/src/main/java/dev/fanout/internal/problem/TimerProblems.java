@@ -36,9 +36,9 @@ public final class TimerProblems {
                 subject(new Timers.Key(entity.tenant(), key)),
                 "timer '" + key + "' of " + entity + " could not fire in " + attempts + " attempt(s)",
                 cause,
-                "Fix the cause; fanout keeps retrying. To give up, run `fanout cancel-timer"
+                "Fix the cause; fanout keeps retrying. Only if losing the timer is acceptable, run `fanout cancel-timer"
                         + RemedyText.tenantOption(entity) + " " + RemedyText.argument(key)
-                        + "`. `fanout timers --refused` lists all refused timers.");
+                        + "`.");
     }
 
     /** Describes the timer that has been due for the longest time. */
@@ -47,8 +47,8 @@ public final class TimerProblems {
                 "timers",
                 "timers are overdue by up to " + by.toSeconds() + " s",
                 "no node has fired timer '" + key + "' of " + entity
-                        + ": none runs a release with timers, they have a backlog, or a transaction holds a lock",
-                "Start or upgrade the application. If it runs, end the transaction that has locked the timer or its entity.");
+                        + ": none runs, they have a backlog, or a transaction holds a lock",
+                "Start the application. If it runs, end the transaction that locks the timer or its entity.");
     }
 
     /** Describes the last dropped timer of each entity type, in the order of the types. */
@@ -62,7 +62,7 @@ public final class TimerProblems {
                 .map(timer -> ProblemKind.TIMER_DROPPED.problem(
                         timer.entity().type(),
                         "timer '" + timer.key().name() + "' was dropped, because " + timer.entity()
-                                + " was deleted; the log names every dropped timer",
+                                + " was deleted; the nodes' logs name every dropped timer",
                         "Cancel an entity's timers when you delete it. Schedule an event that must follow a deletion"
                                 + " on another entity. Then run `fanout resolve timer_dropped "
                                 + RemedyText.argument(timer.entity().type()) + "`."))
@@ -73,13 +73,9 @@ public final class TimerProblems {
     public static Problem skipped(String child) {
         return ProblemKind.TIMER_SKIPPED.problem(
                 child,
-                "a rebuild ignored the child's calls to schedule or cancel timers, and the child may not have received"
-                        + " those events before: timers may be missing, or may still be waiting",
+                "a rebuild ignored the handler's calls to schedule or cancel timers, for events that it may have missed before",
                 "Schedule and cancel the timers from your own data, then run `fanout resolve timer_skipped "
-                        + RemedyTemplate.CHILD
-                        + "`. Or run `fanout rebuild " + RemedyTemplate.CHILD
-                        + " --side-effects`, which also repeats its"
-                        + " emails and sets fired or cancelled timers again, so that they fire anew.");
+                        + RemedyTemplate.CHILD + "`.");
     }
 
     private static String subject(Timers.Key key) {

@@ -206,13 +206,12 @@ final class GainChecker<T> {
             String inclusion = unrouted.isPresent() ? HistoryGaps.inclusion(store, root) : "";
             Optional<String> stored = missing.isEmpty()
                     ? unrouted
-                    : Optional.of("it has not received the events of types such as "
-                            + missing.stream().limit(10).toList()
-                            + " that were appended before it began to handle them");
+                    : Optional.of("it lacks earlier events of types such as "
+                            + missing.stream().limit(10).toList());
             List<String> pruned = prunedTypes(layout);
             Optional<String> reason = pruned.isEmpty()
                     ? stored
-                    : Optional.of("it has gained event types such as " + pruned + ", whose earlier events were pruned");
+                    : Optional.of("it lacks earlier events of types such as " + pruned + ", which were pruned");
             List<Problem> problems = reason.stream()
                     .flatMap(why -> {
                         Supply supply = pruned.isEmpty() ? HistoryGaps.supply(store, root, inclusion) : Supply.PRUNED;

@@ -396,7 +396,9 @@ final class RebuildCommand implements Action {
             } else if (!RebuildProblems.isForcible(blocker.get().cause())) {
                 lines.add("  next:  " + blocker.get().remedy());
             }
-            lines.add("  or:    " + session.command("rebuild --cancel", child));
+            if (lines.stream().noneMatch(line -> line.contains("rebuild --cancel"))) {
+                lines.add("  or:    " + session.command("rebuild --cancel", child));
+            }
             if (!lacksRows && RebuildProblems.isForcible(blocker.get().cause())) {
                 lines.add("  or:    " + session.command("rebuild --force-switch", child));
             }

@@ -150,7 +150,7 @@ class CommandsTest {
 
         assertThat(run("status").exits(2).out())
                 .startsWith(
-                        "CRITICAL: search has 1 parked event: mapping rejects field price\n  next:  fanout parked list search\n");
+                        "CRITICAL: search has 1 parked event: mapping rejects field price\n  data:  No parked event is lost.\n  next:  fanout parked list search\n");
         assertThat(run("parked list search").exits(0).out())
                 .contains("fanout parked show search asset a", "fanout parked requeue --all search");
         assertThat(run("parked show search asset a").exits(0).out())
@@ -293,7 +293,7 @@ class CommandsTest {
         app.fanout.stop(Duration.ofSeconds(10));
         assertThat(run("status").exits(2).out())
                 .startsWith("CRITICAL: no node is running")
-                .contains("lane 0 is stuck", "search has no node");
+                .contains("the outbox relay 0 is stuck", "search has no node");
     }
 
     @Test

@@ -68,7 +68,7 @@ class ConsequencesTest {
 
         List<String> expected = List.of(
                 "critical no node is running",
-                "- critical lane 0 is stuck",
+                "- critical the outbox relay 0 is stuck",
                 "- critical forward has no node",
                 "- critical hooks has no node",
                 "- critical onward has no node",
@@ -124,7 +124,7 @@ class ConsequencesTest {
         assertShown(
                 console(LagLimits.defaults()),
                 List.of(
-                        "critical some children have no node",
+                        "critical some handlers or queues have no node",
                         "- critical mail has no node",
                         "- critical sms has no node"));
         run("status").exits(2);
@@ -145,11 +145,11 @@ class ConsequencesTest {
         assertShown(
                 console,
                 List.of(
-                        "critical lane 0 is stuck",
-                        "- warning forward waits for lane 0",
-                        "- warning hooks waits for lane 0",
-                        "- warning onward waits for lane 0",
-                        "- warning search waits for lane 0"));
+                        "critical the outbox relay 0 is stuck",
+                        "- warning forward waits for the outbox relay 0",
+                        "- warning hooks waits for the outbox relay 0",
+                        "- warning onward waits for the outbox relay 0",
+                        "- warning search waits for the outbox relay 0"));
         assertThat(badges(console)).contains("hooks warn Waiting", "shelf ok Healthy");
     }
 

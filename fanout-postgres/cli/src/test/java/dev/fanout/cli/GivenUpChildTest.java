@@ -126,7 +126,7 @@ class GivenUpChildTest {
             eventually(() -> unowned(node).toString().contains("has given view up"));
 
             assertThat(run("status"))
-                    .contains("no running node declares this child", "fanout detach obsolete")
+                    .contains("no running node declares it", "fanout detach obsolete")
                     .doesNotContain("detach view", "detach CHILD");
         }
     }

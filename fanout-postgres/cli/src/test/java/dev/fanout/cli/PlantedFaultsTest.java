@@ -204,7 +204,7 @@ class PlantedFaultsTest {
                 append("a");
                 eventually(() -> observer.inspect().nodes().size() == 1);
 
-                assertShown("unowned", "no running node declares this child", "fanout_stuck", "FanoutLagNotDraining");
+                assertShown("unowned", "no running node declares it", "fanout_stuck", "FanoutLagNotDraining");
                 runRemedy("unowned", "--yes");
                 assertClears();
                 network.resume();

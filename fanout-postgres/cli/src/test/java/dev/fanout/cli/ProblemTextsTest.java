@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.fanout.Status.Problem;
 import dev.fanout.cli.ProblemTexts.Text;
 import dev.fanout.internal.problem.ProblemKind;
+import dev.fanout.internal.problem.RebuildProblems;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -77,6 +78,16 @@ class ProblemTextsTest {
         assertThat(ProblemKind.withLoss(paused, true).remedy())
                 .isEqualTo("With dropBehind, expired events are lost. Resume it.");
         assertThat(ProblemKind.nextStep(ProblemKind.withLoss(paused, true))).isEqualTo("Resume it.");
+    }
+
+    @Test
+    void a_blocked_switch_does_not_repeat_the_command_of_its_cause() {
+        Problem blocked = RebuildProblems.switchBlocked(
+                "sales", "it is wrong. Run `fanout rebuild --cancel sales`", RebuildProblems.Blocker.FAILURE);
+
+        assertThat(blocked.cause() + blocked.remedy()).containsOnlyOnce("--cancel");
+        assertThat(RebuildProblems.isRetried(ProblemKind.withLoss(blocked, false)))
+                .isTrue();
     }
 
     private static String loss(ProblemKind kind, boolean dropsBehind) {

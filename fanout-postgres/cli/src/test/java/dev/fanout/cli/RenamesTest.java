@@ -109,16 +109,15 @@ class RenamesTest {
             append(appender, "placed", "2");
         }
         var relay = start(process());
-        eventually(() -> problems(relay).toString().contains("drops 1 unread event."));
+        eventually(() -> problems(relay).toString().contains("losing 1 unread event is"));
         relay.close();
         var forgetful = start(process(), "notify", c -> c);
         append(forgetful, "placed", "3");
-        eventually(() -> received.contains("3") && status().contains("drops 2 unread events."));
+        eventually(() -> received.contains("3") && status().contains("losing 2 unread events is"));
         assertThat(received).containsExactly("1", "3");
 
         String remedy = status();
-        assertThat(remedy).contains("The events that the new name has received then repeat", "rebuild a read model");
-        runFirstCommand(remedy);
+        detach("notify");
         append(forgetful, "placed", "4");
         var corrected = start(process(), "notify", c -> c.renamedFrom(formerName(remedy)));
         forgetful.close();
@@ -138,11 +137,10 @@ class RenamesTest {
         var forgetful = start(process().child("tasks", c -> c.of("orders").queue()));
         forgetful.queue("tasks").register(InstanceSpec.of("worker"));
         append(forgetful, "placed", "2");
-        eventually(() -> status().contains("if it is now called tasks"));
+        eventually(() -> status().contains("jobs has no node"));
 
         String remedy = status();
-        assertThat(remedy).contains("deploy a third, unused name with");
-        runFirstCommand(remedy);
+        detach("tasks");
         var corrected = start(process()
                 .child(
                         "work",
@@ -183,9 +181,9 @@ class RenamesTest {
                 .doesNotContain("leases lost");
     }
 
-    private void runFirstCommand(String remedy) {
-        Run.of(Run.environment(database), (find("`fanout (.+?)`", remedy) + " --yes").split(" ", -1))
-                .exits(0);
+    /** The manual's first step after a forgotten renamedFrom. */
+    private void detach(String newName) {
+        Run.of(Run.environment(database), "detach", newName, "--yes").exits(0);
     }
 
     private static String formerName(String remedy) {

@@ -89,7 +89,7 @@ class AuditPagesTest {
             tool.audits().run("index");
             eventually(tool, audit -> audit.findings() == 1);
             assertThat(writer.page(PAGE) + writer.page("/"))
-                    .contains("only reads this store")
+                    .contains("only reads this data")
                     .doesNotContain("repair-audit", "audit repair");
             assertThat(writer.submit(question, "repair-audit", "confirmed", "yes")
                             .status())

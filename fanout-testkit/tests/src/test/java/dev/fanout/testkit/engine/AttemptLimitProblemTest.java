@@ -42,7 +42,6 @@ class AttemptLimitProblemTest extends VirtualScene {
             assertThat(problem.severity()).isEqualTo(Severity.WARNING);
             assertThat(problem.remedy())
                     .contains("After 3 counted failures (maxAttempts), an event goes to the fallback")
-                    .contains("undecodable payload, never counts", "counts only after undecidedFor")
                     .doesNotContain("three days");
         });
         time.pass(MINUTE.multipliedBy(3));

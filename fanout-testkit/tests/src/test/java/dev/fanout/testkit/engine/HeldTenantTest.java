@@ -42,8 +42,7 @@ class HeldTenantTest extends VirtualScene {
                         assertThat(problem.severity()).isEqualTo(Status.Severity.ERROR);
                         assertThat(problem.remedy())
                                 .containsSubsequence(
-                                        "other tenants continue up to a limit",
-                                        "includes their applied events",
+                                        "that tenant's later events wait",
                                         "`fanout retry model customer c --tenant=acme`",
                                         "`fanout parked discard model customer c --event-version 1 --tenant=acme`");
                     });

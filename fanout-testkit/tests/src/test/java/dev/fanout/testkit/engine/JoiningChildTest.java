@@ -261,7 +261,7 @@ class JoiningChildTest extends VirtualScene {
         assertThat(seen()).containsExactly("o1", "o2", "p1");
         assertThat(warnings()).singleElement().satisfies(problem -> {
             assertThat(problem.cause()).contains("order/o1 version 1", "product/p1 version 1");
-            assertThat(problem.remedy()).contains("fanout rebuild values", "strictOrder");
+            assertThat(problem.remedy()).contains("fanout rebuild values", "joins(false)");
         });
         assertThat(fanout.status().isHealthy()).isTrue();
 

@@ -8,9 +8,12 @@ import dev.fanout.ConsumerSpec;
 import dev.fanout.Event;
 import dev.fanout.Fanout;
 import dev.fanout.FanoutBuilder;
+import dev.fanout.Generations;
 import dev.fanout.InstanceSpec;
 import dev.fanout.Outcome;
+import dev.fanout.Projection;
 import dev.fanout.Rate;
+import dev.fanout.Rebuilds;
 import dev.fanout.Status;
 import dev.fanout.Status.Problem;
 import dev.fanout.TransactionalProjection;
@@ -43,8 +46,8 @@ class SlowHandlerStatusTest extends VirtualScene {
         arrive(18, 60);
 
         Problem late = only("late");
-        assertThat(late.cause()).isEqualTo("its handler takes 200 ms per call, and runs 1 at a time per partition");
-        assertThat(late.remedy()).contains("use concurrency(5)");
+        assertThat(late.cause()).isEqualTo("its handler takes 200 ms per call, and uses 1 of 1 threads on average");
+        assertThat(late.remedy()).startsWith("Nothing is lost. ").contains("use concurrency(5)");
         assertThat(statusAtEnd.problems()).isEmpty();
         assertThat(statusAtEnd.isHealthy()).isTrue();
 
@@ -82,8 +85,8 @@ class SlowHandlerStatusTest extends VirtualScene {
         start(child -> child.transactional(new Serial()));
         arrive(18, 60);
 
-        assertThat(only("late").cause()).endsWith("runs 1 at a time across all partitions and processes");
-        assertThat(only("late").remedy()).contains("more partitions would not help", "even of 1");
+        assertThat(only("late").cause()).endsWith("runs 1 at a time across all partitions");
+        assertThat(only("late").remedy()).contains("use concurrency(").doesNotContain("partition");
     }
 
     @Test
@@ -130,6 +133,32 @@ class SlowHandlerStatusTest extends VirtualScene {
         arrive(18, 90);
 
         assertThat(only("late").cause()).doesNotContain("handler");
+    }
+
+    @Test
+    void the_generation_that_a_rebuild_fills_is_not_late() {
+        class Mail implements Projection, Generations<Projection> {
+            @Override
+            public Outcome apply(Event event) {
+                return handle();
+            }
+
+            @Override
+            public Projection open(int generation) {
+                return this;
+            }
+        }
+        callTime = Duration.ZERO;
+        Fanout<MemoryTransaction> node = start(child -> child.projection(new Mail()));
+        arrive(100, 10);
+        time.pass(MINUTE);
+        callTime = Duration.ofMillis(200);
+        node.rebuilds().start("mail", Rebuilds.Option.BESIDE);
+        arrive(1, 60);
+
+        assertThat(statusAtEnd.allChildren())
+                .anyMatch(copy -> copy.child().equals("mail@1") && copy.lag().state() == Status.State.BURST);
+        assertThat(problemsAtEnd).noneMatch(problem -> problem.subject().equals("mail@1"));
     }
 
     private Outcome handle() {

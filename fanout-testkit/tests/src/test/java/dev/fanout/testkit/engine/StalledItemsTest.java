@@ -171,7 +171,11 @@ class StalledItemsTest extends VirtualScene {
         assertThat(problems()).isEmpty();
         time.pass(Duration.ofSeconds(10));
 
-        assertThat(problems()).singleElement().asString().contains("queue_items_stalled", "refused", "worker");
+        assertThat(problems())
+                .singleElement()
+                .asString()
+                .contains("queue_items_stalled", "refused", "worker")
+                .doesNotContain("parked");
         assertThat(fanout.status().isHealthy()).isTrue();
     }
 

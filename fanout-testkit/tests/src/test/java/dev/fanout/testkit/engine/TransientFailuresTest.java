@@ -162,7 +162,7 @@ class TransientFailuresTest extends VirtualScene {
         }
 
         assertThat(hours).isBetween(72, 130);
-        assertThat(problems()).singleElement().asString().contains("requeue, or discard");
+        assertThat(problems()).singleElement().asString().contains("Fix the cause and requeue");
     }
 
     @Test
@@ -230,7 +230,7 @@ class TransientFailuresTest extends VirtualScene {
         assertThat(problems())
                 .singleElement()
                 .asString()
-                .contains("requeue, or discard")
+                .contains("Fix the cause and requeue")
                 .doesNotContain("automatic");
     }
 

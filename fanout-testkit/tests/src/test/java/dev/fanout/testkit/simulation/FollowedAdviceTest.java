@@ -62,8 +62,7 @@ class FollowedAdviceTest {
         replicas.forEach(replica ->
                 replica.queue("mail").consume(ConsumerSpec.of(item -> handle()).concurrency(4)));
         arrive(90);
-        assertThat(remedy())
-                .contains("inFlight counts across all processes", "Raise it to the total concurrency of all consumers");
+        assertThat(remedy()).contains("inFlight is below all consumers' total concurrency");
 
         replicas.get(0).queue("mail").register(InstanceSpec.of("all").inFlight(3 * 4));
 

@@ -31,12 +31,12 @@ class SlowHandlerProblemTest {
 
     @Test
     void many_entities_need_more_concurrency() {
-        assertLate(yard -> yard.appendToEach("e", 1_000), "runs 4 at a time", "use concurrency(");
+        assertLate(yard -> yard.appendToEach("e", 1_000), "uses 4 of 4 threads", "use concurrency(");
     }
 
     @Test
     void one_entity_needs_a_faster_handler() {
-        assertLate(yard -> yard.appendMany("e", 1_000), "runs 1 at a time", "Make the handler faster");
+        assertLate(yard -> yard.appendMany("e", 1_000), "uses 1 of 4 threads", "Make the handler faster");
     }
 
     private void assertLate(Consumer<Yard> backlog, String cause, String remedy) {

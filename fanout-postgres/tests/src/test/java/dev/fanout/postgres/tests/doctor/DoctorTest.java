@@ -426,7 +426,7 @@ class DoctorTest {
         try (Fanout<Connection> fanout = unstarted()) {
             Finding finding = only(
                     findings(doctor, Check.CHILD_NOT_RUN), Check.CHILD_NOT_RUN, Severity.ERROR, "search has no node");
-            assertThat(finding.remedy()).isEqualTo("Start the application.");
+            assertThat(finding.remedy()).isEqualTo("Nothing is lost. Start the application.");
 
             // The row that a killed node leaves.
             database.execute("insert into fanout.node (name, lease_length, children, joined_at, schema_version)"

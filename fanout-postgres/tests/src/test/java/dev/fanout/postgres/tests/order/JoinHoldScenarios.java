@@ -90,7 +90,10 @@ abstract class JoinHoldScenarios<T> {
 
         Problem problem = awaitError("customer/c1 version 1");
         assertThat(problem.remedy())
-                .contains("Fix the cause", "fanout parked discard model customer c1 --event-version 1", "joins(false)");
+                .contains(
+                        "Fix the handler",
+                        "It joins entities",
+                        "fanout parked discard model customer c1 --event-version 1");
         start(options);
         awaitMoreFailures("c1");
         assertThat(written()).containsExactly("s0");
@@ -169,7 +172,7 @@ abstract class JoinHoldScenarios<T> {
                 .isEqualTo(warns);
         assertThat(problems())
                 .filteredOn(problem -> problem.kind().equals("order_broken"))
-                .allSatisfy(problem -> assertThat(problem.remedy()).contains("joins(true)", "joins = \"true\""));
+                .allSatisfy(problem -> assertThat(problem.remedy()).contains("`fanout rebuild ", "foreign key"));
     }
 
     @ParameterizedTest

@@ -95,7 +95,7 @@ class FailingResetTest
         Problem problem = refuseResetWithParkedEvent();
         assertThat(problem.summary()).contains("delivery has stopped");
         assertThat(problem.cause()).contains("foreign key").doesNotContain("socketTimeout");
-        assertThat(problem.remedy()).contains("parked are no longer listed", "from the history", "as new events");
+        assertThat(problem.remedy()).contains("parked are no longer listed", "from the history");
         awaitRows("1 new");
 
         database.execute("drop table note");
@@ -105,7 +105,7 @@ class FailingResetTest
 
     @Test
     void a_cancel_that_would_lose_a_parked_event_is_refused() {
-        assertThat(refuseResetWithParkedEvent().remedy()).contains("--cancel", "is refused");
+        assertThat(refuseResetWithParkedEvent().remedy()).doesNotContain("--cancel");
 
         assertThatThrownBy(() -> fanout.rebuilds().cancel(CHILD))
                 .isInstanceOf(StartRefusedException.class)

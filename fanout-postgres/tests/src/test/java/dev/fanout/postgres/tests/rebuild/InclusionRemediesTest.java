@@ -136,7 +136,7 @@ class InclusionRemediesTest {
         Fanout<Connection> fanout = deploy(reports().stream("archive", stream -> stream.including("reports")));
 
         String remedy = provoke(fanout, kind);
-        assertThat(remedy).contains("declare a new stream with", "a new name, fromHistory and an empty store");
+        assertThat(remedy).contains("on a new stream with", "a new, empty fromHistory one");
 
         assertReplacementIsComplete(shop().stream("next", stream -> stream.including(named(remedy))), "next", kind);
     }
@@ -148,7 +148,7 @@ class InclusionRemediesTest {
         Fanout<Connection> fanout = deploy(reports());
 
         String remedy = provoke(fanout, kind);
-        assertThat(remedy).contains("to stream 'customers'", "a new name, fromHistory and an empty store");
+        assertThat(remedy).contains("to stream 'customers'", "a new, empty fromHistory one");
 
         assertReplacementIsComplete(shop(named(remedy)), "customers", kind);
     }
@@ -160,7 +160,7 @@ class InclusionRemediesTest {
                         "reports", stream -> stream.entities("customer").lane(1))
                 .child("revenue", child -> table(child, "reports")));
         assertThat(provoke(fanout, "rebuild_incomplete"))
-                .contains("import the current state of the entities of the streams [customers] into stream 'reports'");
+                .contains("import the current state of [customers] into stream 'reports'");
 
         List<Baseline.Row> customers = List.of(new Baseline.Row("c1", saved("c1")));
         fanout.rebuilds().importBaseline("shop", (tx, after, limit) -> after == null ? customers : List.of(), _ -> {});

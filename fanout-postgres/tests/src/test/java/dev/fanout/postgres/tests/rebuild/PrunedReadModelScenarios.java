@@ -242,8 +242,7 @@ abstract class PrunedReadModelScenarios<T> {
                 .containsSubsequence(
                         "rolled back",
                         "children().rename(\"revenue\", \"sales\")",
-                        "do not detach it",
-                        "Only if it is obsolete",
+                        "Only if losing",
                         "`fanout detach revenue`")
                 .doesNotContain("detach the new name");
         node.children().rename("revenue", "sales");

@@ -338,7 +338,7 @@ class GainedEntityTypeTest {
                 .untilAsserted(() -> assertThat(remedies(shop, "rebuild_incomplete"))
                         .singleElement()
                         .asString()
-                        .contains("declare a new stream")
+                        .contains("on a new stream")
                         .doesNotContain("orders.including"));
     }
 
@@ -367,7 +367,8 @@ class GainedEntityTypeTest {
                     + " --event-version 1`, and run `fanout rebuild report`, which replays it";
             eventually()
                     .untilAsserted(() -> assertThat(shop.problems())
-                            .anyMatch(problem -> problem.remedy().contains(remedy)));
+                            .anyMatch(problem -> problem.summary().contains("order/" + id + " version 1")
+                                    && problem.remedy().endsWith("run `fanout rebuild report`.")));
             assertThatThrownBy(() -> shop.fanout().rebuilds().start("report")).hasMessageEndingWith(remedy);
             assertThatThrownBy(() -> shop.fanout().rebuilds().request("report", Applications.TIMEOUT))
                     .hasMessageContaining(remedy);

@@ -432,7 +432,7 @@ class MovedHandlerTest {
                         .filteredOn(problem -> problem.kind().equals("rebuild_incomplete"))
                         .singleElement()
                         .satisfies(problem -> assertThat(problem.remedy())
-                                .contains("a new name, fromHistory and an empty store")
+                                .contains("a new, empty fromHistory one")
                                 .doesNotContain("fanout rebuild")));
         services.stop(wide);
         HANDLED.clear();
