@@ -104,7 +104,8 @@ final class StatusReport {
         lines.add("");
         lines.addAll(table.linesOr("No handler or queue is attached."));
         if (!children.isEmpty()) {
-            lines.add("APPLIED counts the events handled, or passed to a queue's instances, since it was attached.");
+            lines.add("APPLIED counts the events that a handler has processed, or a queue has taken in, since it was"
+                    + " attached or rebuilt. It leaves out a rebuild's replay.");
         }
         lines.addAll(rebuilds);
         lines.add("");
