@@ -168,7 +168,7 @@ class NewcomerBrowserTest {
                             """)).as(page).isEqualTo(true);
             browser.assertSound();
         }
-        browser.awaitText("#causes", "HTTP 404", "HTTP 503", "Nothing is lost.");
+        browser.awaitText("#causes", "HTTP 404", "HTTP 503", "No parked event is lost.");
         browser.screenshot("causes-phone");
     }
 
