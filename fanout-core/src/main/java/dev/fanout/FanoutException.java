@@ -30,12 +30,13 @@ public class FanoutException extends RuntimeException {
     /**
      * Formats text the way fanout's exception messages and log lines show it. Control characters, line separators,
      * bidirectional controls and unpaired surrogates become Java escapes such as {@code \n}, so the text cannot start
-     * or disguise a log line. A result over 4,000 characters loses its middle.
+     * or disguise a log line. A result over 4,000 characters loses its middle. An entity whose id the starter has
+     * generated appears as {@code unordered event 0d6671bb}.
      *
      * @param text any text, or null
      * @return a single line of at most 4,000 characters
      */
     public static String oneLine(@Nullable String text) {
-        return Texts.oneLine(String.valueOf(text), 4_000);
+        return Texts.oneLine(Texts.withoutGeneratedIds(String.valueOf(text)), 4_000);
     }
 }

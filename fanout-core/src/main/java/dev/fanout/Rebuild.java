@@ -4,6 +4,7 @@ package dev.fanout;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 
 /**
@@ -101,7 +102,9 @@ public record Rebuild(
     /** Returns a one-line summary. */
     @Override
     public String toString() {
-        return progress() + ", " + state + " " + form + ", applied " + applied + ", parked " + parked
+        String phase = state == State.DROPPING ? "removing the unused copy" : state.name();
+        phase += " (" + (form == Form.BESIDE ? "blue/green" : form.name().replace('_', ' ')) + ")";
+        return progress() + ", " + phase.toLowerCase(Locale.ROOT) + ", applied " + applied + ", parked " + parked
                 + (ignoredAppends == 0 ? "" : ", ignored appends " + ignoredAppends)
                 + (tables.isEmpty() ? "" : ", tables " + tables)
                 + cause.map(why -> " (" + why + ")").orElse("");

@@ -170,8 +170,8 @@ public record Status(
                         "a problem's subject has " + subject.length() + " characters; shorten it to 500");
             }
             Objects.requireNonNull(severity, "severity");
-            Objects.requireNonNull(summary, "summary");
-            Objects.requireNonNull(cause, "cause");
+            summary = Texts.withoutGeneratedIds(Objects.requireNonNull(summary, "summary"));
+            cause = Texts.withoutGeneratedIds(Objects.requireNonNull(cause, "cause"));
             Objects.requireNonNull(remedy, "remedy");
         }
 

@@ -2,6 +2,7 @@
 package dev.fanout;
 
 import java.util.HexFormat;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** Makes application text safe to show in a message: one line, bounded length. */
@@ -9,7 +10,18 @@ final class Texts {
 
     private static final int QUOTED_LENGTH = 80;
 
+    /** An entity with a generated id, in the form of {@link EntityRef#toString}. A command has the id as a word of its own. */
+    private static final Pattern GENERATED_ENTITY = Pattern.compile(
+            "(?:default/)?[\\w.$-]{1,200}/fanout-unordered-([0-9a-f]{8})[0-9a-f-]{28}(?: version 1\\b)?");
+
     private Texts() {}
+
+    /** Names an event without an id by the start of its generated id, because its entity means nothing to a reader. */
+    static String withoutGeneratedIds(String text) {
+        return text.contains("/fanout-unordered-")
+                ? GENERATED_ENTITY.matcher(text).replaceAll("unordered event $1")
+                : text;
+    }
 
     /** Quotes a rejected argument for an exception message. */
     static String quoted(@Nullable String text) {

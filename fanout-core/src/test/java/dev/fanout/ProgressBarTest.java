@@ -48,7 +48,7 @@ class ProgressBarTest {
                 3,
                 List.of());
         assertThat(half)
-                .hasToString("names: 500,000 of 1,000,000, 50,000/s, 10 s left, FILLING IN_PLACE, applied 499000,"
+                .hasToString("names: 500,000 of 1,000,000, 50,000/s, 10 s left, filling (in place), applied 499000,"
                         + " parked 1, ignored appends 3 (no such kind)");
     }
 

@@ -63,7 +63,7 @@ final class AwaitedEventProblems {
                 child,
                 parked + " for another release",
                 "only a release that is not running accepts these events, as after a rollback",
-                "Deploy a release that accepts them, and fanout requeues them. If none will, run `fanout resolve filter_rollout "
-                        + child + "` to drop them.");
+                "Deploy a release that accepts them. Only if losing them is acceptable, run `fanout resolve filter_rollout "
+                        + child + "`.");
     }
 }

@@ -73,11 +73,9 @@ public final class ProblemLogger {
         } catch (ClosedException closing) {
             return;
         }
-        logged.forEach((key, severity) -> {
-            if (!current.containsKey(key)) {
-                log(severity, "problem ended kind={} subject={}", key.kind(), key.subject());
-            }
-        });
+        logged.keySet().stream()
+                .filter(key -> !current.containsKey(key))
+                .forEach(key -> LOG.info("problem ended kind={} subject={}", key.kind(), key.subject()));
         logged.keySet().retainAll(current.keySet());
         firstSeen.keySet().retainAll(current.keySet());
         current.forEach((key, problem) -> {

@@ -150,8 +150,8 @@ public final class FanoutInterceptorChain {
     }
 
     /**
-     * Logs a failure while the MDC holds the id of a request or a trace, which the engine's own warning lacks. The line has only
-     * the summary, because the causes can quote a payload or a row.
+     * Logs a failure while the MDC holds the id of a request or a trace, which the engine's own warning lacks. The engine then
+     * omits its warning, so this one has the stack trace.
      */
     private void logInContext(String child, List<Event> events, Throwable failure) {
         Map<String, String> context = MDC.getCopyOfContextMap();
@@ -161,15 +161,16 @@ public final class FanoutInterceptorChain {
             return;
         }
         Event first = events.getFirst();
-        if (warnings.admitsOnce(
-                "child=" + child + " failed a call with a logging context", List.of(first.id(), events.size()))) {
+        String key = child + " " + first.id() + " " + events.size(); // MUST match hasWarnedInContext
+        if (warnings.admitsOnce("child=" + child + " failed a call with a logging context", key)) {
             LOG.warn(
                     "child={} entity={} version={} events={} the call failed: {}",
                     child,
                     first.entity(),
                     first.version(),
                     events.size(),
-                    FailureText.summary(failure));
+                    FailureText.summary(failure),
+                    failure);
         }
     }
 

@@ -127,11 +127,8 @@ public final class OutdatedRoutes {
         String stream = own.name();
         return ProblemKind.EVENTS_NOT_ROUTED.problem(
                 stream,
-                lacks(own, entityTypes)
-                        + ", which another process appended only to other streams. A rebuild does not replay them",
-                "If a child needs them, "
-                        + RemedyText.including(store, own, others, "Then rebuild the child")
-                        + ". Afterwards, or at once if the process selects"
-                        + " its streams on purpose, run `fanout resolve events_not_routed " + stream + "`.");
+                lacks(own, entityTypes),
+                "To get them, " + RemedyText.including(store, own, others, "Rebuild its handlers")
+                        + ". Then, or instead, run `fanout resolve events_not_routed " + stream + "`.");
     }
 }

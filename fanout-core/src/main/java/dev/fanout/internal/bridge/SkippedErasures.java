@@ -37,10 +37,9 @@ public final class SkippedErasures {
     /** Reports an erasure for which a child has no typed handler. */
     public void report(Fanout<?> engine, Event erasure) {
         String remedy =
-                "Add a handler for EventType.deletionOf(\"" + erasure.entity().type()
-                        + "\") that deletes the entity's data, if it has any. Then rebuild the child, or delete the data of the"
-                        + " entities erased so far and call Fanout.resolve";
-        report(engine, erasure.type(), "child '" + child + "' has no handler", remedy);
+                "Add a handler for `EventType.deletionOf(\"" + erasure.entity().type()
+                        + "\")` that deletes the entity's data. Then rebuild, or delete the erased data and call Fanout.resolve";
+        report(engine, erasure.type(), "'" + child + "' has no handler", remedy);
     }
 
     /**
@@ -56,7 +55,7 @@ public final class SkippedErasures {
         if (reportedAt.putIfAbsent(subject, now) != null) {
             return;
         }
-        String cause = missing + " for '" + type + "' and skipped an erasure, so its store may still hold erased data";
+        String cause = missing + " for '" + type + "' and skipped an erasure, so it may still hold erased data";
         try {
             engine.report(
                     ProblemKind.ERASURE_UNHANDLED.problem(isReadModel, subject, cause, remedy),

@@ -428,8 +428,8 @@ public final class FilterRollout {
                         child,
                         "a second service used this name for events of type '" + type
                                 + "', and its handler has missed some",
-                        "Rename the handler in that service, and check its effects. Then run `fanout resolve filter_rollout "
-                                + RemedyTemplate.CHILD + "`, which accepts the missed events.");
+                        "Rename the handler in that service. Only if losing the missed events is acceptable, run"
+                                + " `fanout resolve filter_rollout " + RemedyTemplate.CHILD + "`.");
                 store.lag().report(problem, ProblemKind.UNTIL_RESOLVED);
             }
             update(added, Set.of(), own);

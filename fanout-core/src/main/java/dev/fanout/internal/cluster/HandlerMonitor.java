@@ -136,30 +136,26 @@ public final class HandlerMonitor {
         return ProblemKind.NAME_CONFLICT.problem(
                 name,
                 "running processes" + (applications.isEmpty() ? "" : " of " + applications)
-                        + " declare different handlers named '" + name
-                        + "'. These share one position, so one misses events",
-                "If they are two services, rename the handler '" + name + "' in the one that added it last, without"
-                        + " renamedFrom, and deploy that. If they are two releases, finish the rollout."
-                        + (applications.isEmpty() && origins.containsKey(name)
-                                ? " Set spring.application.name, so that fanout can tell them apart."
-                                : ""));
+                        + " declare different handlers named '" + name + "'",
+                "If they are two services, rename the handler '" + name + "' in the later one, without renamedFrom."
+                        + " If they are two releases, finish the rollout."
+                        + (applications.isEmpty() && origins.containsKey(name) ? " Set spring.application.name." : ""));
     }
 
     private Problem taken(String name, String first) {
         return ProblemKind.NAME_CONFLICT.problem(
                 name,
                 "application '" + first
-                        + "' used this name first, for other event types. The handler stops at those events, to keep them",
-                "If they are two services, rename the handler '" + name
-                        + "' in the later one, without renamedFrom, and deploy that."
+                        + "' used this name first, for other event types. The handler stops at those events",
+                "If they are two services, rename the handler '" + name + "' in the later one, without renamedFrom."
                         + (origins.containsKey(name)
-                                ? " If it replaces the first, start it once with spring.application.name=" + first + "."
+                                ? " Otherwise start it once with spring.application.name=" + first + "."
                                 : ""));
     }
 
     private static Problem detached(String name, Layout layout) {
         String remedy = layout.attachment(name).isPresent()
-                ? "Restart the process, because the name now belongs to a child of another stream or kind."
+                ? "Restart the process, because the name now belongs to a handler or queue of another stream or kind."
                 : layout.renamedFrom(name)
                         .map(now -> "Deploy it as '" + now.child() + "', or call children().rename(\"" + now.child()
                                 + "\", \"" + name + "\").")

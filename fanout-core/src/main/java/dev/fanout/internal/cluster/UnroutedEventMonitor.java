@@ -104,14 +104,11 @@ final class UnroutedEventMonitor {
         }
         if (store.log().hasUnrouted(partition, from, to, types, own.no(), since)) {
             String cause = "the handler has missed events that a process appended to stream '" + other.name()
-                    + "' but not to '" + own.name()
-                    + "', since " + since.truncatedTo(ChronoUnit.SECONDS)
-                    + " (this node's start; earlier events were not checked here). That process runs fanout before 0.7, or selects its own streams,"
-                    + " or gave the event another entity type than its handler expects";
-            String remedy = "Upgrade that process, or declare stream '" + own.name()
-                    + "' in it. Publish the events again if the"
-                    + " handler needs them, but note that every other handler then gets them twice."
-                    + " Then run `fanout resolve events_not_routed " + name + "`.";
+                    + "' but not to '" + own.name() + "', since " + since.truncatedTo(ChronoUnit.SECONDS)
+                    + " or earlier";
+            String remedy =
+                    "Declare stream '" + own.name() + "' in that process, and publish them again; every other handler"
+                            + " then gets them twice. Then run `fanout resolve events_not_routed " + name + "`.";
             store.lag().report(ProblemKind.EVENTS_NOT_ROUTED.problem(name, cause, remedy), ProblemKind.UNTIL_RESOLVED);
         }
     }

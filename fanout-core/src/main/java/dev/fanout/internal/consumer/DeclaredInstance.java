@@ -235,10 +235,8 @@ final class DeclaredInstance {
                 .ifPresent(no -> report(
                         ProblemKind.IGNORED_TENANT,
                         "tenant '" + undeclared.get(no)
-                                + "' has an instance of its own with waiting items, which no node"
-                                + " declares. A @FanoutConsumer without a tenant does not take them",
-                        "Start the application that consumes them, or set tenant = ALL_TENANTS for one deploy to take"
-                                + " over the instances of all tenants",
+                                + "' has an instance of its own with waiting items, which no node declares",
+                        "Start the application that consumes them, or set tenant = ALL_TENANTS for one deploy",
                         REPORT_INTERVAL.multipliedBy(2)));
     }
 

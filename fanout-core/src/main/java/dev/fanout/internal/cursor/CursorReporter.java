@@ -162,7 +162,7 @@ public final class CursorReporter implements HangListener {
             store(explanation, FailurePolicy.kindOf(failedOutcome), described, holds ? Duration.ZERO : graceLeft());
         }
         // Lists fail before their poison event is known. Their warnings must not displace the one that names it.
-        if (failures == 1 || (takesLists && event != null && !namedEvent)) {
+        if ((failures == 1 || (takesLists && event != null && !namedEvent)) && !hasWarned(id)) {
             namedEvent = event != null;
             boolean isList = takesLists && event == null;
             warnThrottled(
@@ -291,6 +291,10 @@ public final class CursorReporter implements HangListener {
                 tombstone.event().entity());
     }
 
+    private boolean hasWarned(@Nullable UUID event) {
+        return node.failureBuffer().warnings().hasWarnedInContext(attachment.declared(), event);
+    }
+
     private void warnThrottled(String what, String format, @Nullable Object... arguments) {
         node.failureBuffer().warnings().warn(LOG, "child=" + child + " " + what, format, arguments);
     }
@@ -310,14 +314,16 @@ public final class CursorReporter implements HangListener {
     /** Reports an entity whose parking is committed. With a limit of attempts, {@link PendingRetries} finds an outage. */
     void parked(LogRecord record, Blocked blocked, Outcome failure, boolean limited) {
         failedLists = 0;
-        warnThrottled(
-                "parked an entity, see children().parked(..)",
-                "{} parked {} at version={} after attempts={}: {}",
-                label,
-                record.event().entity(),
-                record.event().version(),
-                blocked.attempts(),
-                FailurePolicy.summarize(failure));
+        if (blocked.attempts() > 1 || !hasWarned(record.event().id())) {
+            warnThrottled(
+                    "parked an entity, see children().parked(..)",
+                    "{} parked {} at version={} after attempts={}: {}",
+                    label,
+                    record.event().entity(),
+                    record.event().version(),
+                    blocked.attempts(),
+                    FailurePolicy.summarize(failure));
+        }
         store(blocked.cause(), FailurePolicy.kindOf(failure), null, limited ? ENDLESS_GRACE : graceLeft());
         node.listener().parked(child, partition, record.event(), FailurePolicy.summarize(failure));
         node.waiterRegistry().parked(child, record.event().entity());

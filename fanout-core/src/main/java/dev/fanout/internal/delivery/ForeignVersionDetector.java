@@ -212,13 +212,10 @@ public final class ForeignVersionDetector {
         }
         String child = attachment.declared();
         String subject = IncompleteRebuilds.subject(child, attachment.generation());
-        String cause = "the derived store ignores events, because it holds versions that this database did not issue: "
-                + event.entity() + " was delivered at gate version " + event.gateVersion()
-                + ", and the store already had "
+        String cause = "the target ignores events, because it holds versions that this database did not issue: "
+                + event.entity() + " was delivered at gate version " + event.gateVersion() + ", and it already had "
                 + (conflict.isSameVersion() ? "that version with other content" : conflict.stored());
-        String remedy = "Check that no other database or child feeds this store, then run `fanout rebuild "
-                + RemedyTemplate.CHILD + "`. If the child was removed, run `fanout resolve foreign_version "
-                + IncompleteRebuilds.subject(RemedyTemplate.CHILD, attachment.generation()) + "`.";
+        String remedy = "Stop other writers, then run `fanout rebuild " + RemedyTemplate.CHILD + "`.";
         store.lag().report(ProblemKind.FOREIGN_VERSION.problem(subject, cause, remedy), ProblemKind.UNTIL_RESOLVED);
     }
 }

@@ -42,7 +42,8 @@ public final class StoreOwnership {
     private static final Duration TAKEOVER_WAIT = INTERVAL.plusSeconds(1);
 
     private static final int ATTEMPTS = 5;
-    private static final String REFUSED = "the child writes nothing, because ";
+    /** A node of release 0.13 has other words before these. */
+    private static final String REFUSED = "writes nothing, because ";
 
     private final ManagedStore store;
     private final String description;
@@ -229,8 +230,8 @@ public final class StoreOwnership {
                 child,
                 "several databases write to " + description + " and can overwrite each other's data: this one, and "
                         + String.join("; ", others),
-                "Give each environment its own store, and then run `fanout upgraded` on the database that keeps this one. "
-                        + sharing());
+                "Give each environment its own target, then run `fanout upgraded` on the database that keeps this one."
+                        + " Shards and databases per tenant must each declare " + store.howToShare() + ".");
         return new Verdict(true, others, Optional.of(problem));
     }
 
@@ -241,25 +242,19 @@ public final class StoreOwnership {
                 : isEmptied
                         ? "another database used " + description + " until it was emptied"
                         : "another database or a test has used " + description;
-        Problem problem = ProblemKind.FOREIGN_STORE.problem(
-                child,
-                REFUSED + why,
-                (isEmptied ? "If that database no longer uses the store, restart this process. " : "")
-                        + "Give this environment its own store: " + store.howToSeparate() + "."
-                        + " The following commands let this database overwrite the other database's data."
-                        + " Only if it has replaced the other, run `fanout upgraded` after a move, or `fanout restored`"
-                        + " after a restore. To replace the store's content too, run `fanout rebuild --force "
-                        + RemedyText.argument(child) + "` (the option FORCE). " + sharing());
+        String remedy = isEmptied
+                ? "If that database no longer uses it, restart this process. Otherwise " + store.howToSeparate() + "."
+                : "Separate them: " + store.howToSeparate() + ". Shards declare " + store.howToShare()
+                        + ". Only if losing the other's data is acceptable, run `fanout upgraded` (moved database),"
+                        + " `fanout restored` (restored) or `fanout rebuild --force " + RemedyText.argument(child)
+                        + "`.";
+        Problem problem = ProblemKind.FOREIGN_STORE.problem(child, "it " + REFUSED + why, remedy);
         return new Verdict(false, others, Optional.of(problem));
-    }
-
-    private String sharing() {
-        return "Shards and databases per tenant must each declare " + store.howToShare() + ".";
     }
 
     /** Returns whether a problem says that its child writes nothing. Several databases that all write have the same kind. */
     public static boolean isRefusal(Problem problem) {
-        return ProblemKind.FOREIGN_STORE.is(problem) && problem.cause().startsWith(REFUSED);
+        return ProblemKind.FOREIGN_STORE.is(problem) && problem.cause().contains(REFUSED);
     }
 
     /** Returns whether a marker's text names writers, and this database is not among them. */

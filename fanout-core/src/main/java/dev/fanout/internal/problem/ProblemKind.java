@@ -110,27 +110,29 @@ public enum ProblemKind {
             [retention](projections.md#keep-the-log-longer). A handler that was removed without a detach does that too. Nothing is lost.
             Remedy: Resume it or let it catch up. Only if losing its unread events is acceptable, detach the child, remove the
             instance, or declare `dropBehind`."""),
-    HISTORY_HELD(Rule.WARNING, """
+    HISTORY_HELD(Rule.WARNING, "Nothing is lost.", """
             The history grows, because a rebuilding or lagging child has held back its [policy](history.md) for an
             hour.
             Remedy: Let it catch up, end its rebuild, or detach it."""),
-    ERASURE_UNHANDLED(Rule.VARIES, """
+    ERASURE_UNHANDLED(Rule.VARIES, "No data is lost.", """
             A handler may still hold [erased](erasure.md) data, because no method takes the tombstone. With `tables` or a
             reset, this is an error that lasts until a rebuild. Otherwise it ends 30 days after the last skipped erasure.
             Remedy: Add a method, or an `Event` parameter to one that needs a payload. Then rebuild, or delete the data
-            yourself and resolve the problem."""),
-    UNUSED_STREAM(Rule.ADVICE, """
+            yourself and resolve the problem. A new method's `@FanoutEvent` has only the id and the tenant, and the method has the
+            same `@Transactional` as the bean's others. An erasure's payload is null. If the bean stores nothing, leave the method empty."""),
+    UNUSED_STREAM(Rule.ADVICE, "No delivery is lost.", """
             Properties such as `fanout.streams.orders.history` have no effect, because that stream has no entity type,
             child or record. The starter names a default stream after its entity type, such as `order`. A window on a handler's own stream has no effect while an included stream keeps everything.
             Remedy: Use the name that the problem suggests, or set the stream's `entities`."""),
-    HIBERNATE_CACHE(Rule.ADVICE, """
-            A [loader](documents.md#build-documents-in-java) reads Hibernate's second-level cache, so its documents can be
-            stale.
+    HIBERNATE_CACHE(Rule.ADVICE, "No rows are lost.", """
+            A [loader](documents.md#build-documents-in-java) reads Hibernate's second-level cache, which misses changes by SQL, so its
+            documents can be stale, and audits accept them.
             Remedy: Set `CacheRetrieveMode.BYPASS` on sessions that you open and on queries that have their own
             cache mode, and find natural ids with a query. Then raise the `revision`."""),
-    HIBERNATE_TENANT(Rule.ADVICE, """
+    HIBERNATE_TENANT(Rule.ADVICE, "No event is lost.", """
             A handler may use Hibernate without a tenant, because fanout's threads lack your thread-local one.
-            Remedy: Define a [`DeliveryContext`](tenants.md#set-the-tenant-around-a-delivery) bean."""),
+            Remedy: Define a [`DeliveryContext`](tenants.md#set-the-tenant-around-a-delivery) bean. With a schema or database for
+            each tenant, a transactional handler writes all tenants to one schema: exclude it in `appliesTo`, or make it not transactional."""),
     LOST_RECORDS(Rule.VARIES, "Unread events were lost.", """
             The store lacks events, because they expired under `dropBehind` or were deleted before the child read them.
             It is only a warning if the child declares `dropBehind`.
@@ -141,13 +143,14 @@ public enum ProblemKind {
             Remedy: Run `fanout rebuild CHILD`. For handlers without `reset()`, check their effects and run
             `fanout resolve needs_rebuild --all`, which delivers no missed event. After a [PostgreSQL upgrade](restore.md#upgrade-postgresql) that lost
             nothing, run `fanout upgraded` instead."""),
-    LATE_START(Rule.ERROR, """
-            A `fromBeginning()` projection lacks the oldest events, which the log no longer held.
+    LATE_START(Rule.ERROR, "Only pruned history is lost.", """
+            A `fromBeginning()` projection lacks the oldest events, which the log no longer held, or it or a child upstream was
+            attached at the tail.
             Remedy: Rebuild it, or remove `fromBeginning()`."""),
-    TABLES_EMPTIED(Rule.ERROR, """
+    TABLES_EMPTIED(Rule.ERROR, "Events may be lost.", """
             Some of fanout's tables were [emptied](restore.md#emptied-tables), and others still hold data.
             Remedy: Restore the database from a backup. In a test, empty all tables of the schema together."""),
-    DATA_LOST(Rule.ERROR, """
+    DATA_LOST(Rule.ERROR, "Events may be lost.", """
             Tables of fanout were [emptied](restore.md#emptied-tables) outside a test, and delivery has continued
             without their rows.
             Remedy: Restore the database from a backup. Or rebuild the handlers, and run `fanout resolve data_lost
@@ -156,24 +159,25 @@ public enum ProblemKind {
             The store lacks its data, because it was [emptied, recreated or
             replaced](rebuild.md#detect-an-emptied-store). It is only a warning for a generation before its switch.
             Remedy: Rebuild the handler. Repeat a rebuild that was running."""),
-    FOREIGN_VERSION(Rule.ERROR, """
+    FOREIGN_VERSION(Rule.ERROR, "Those updates are lost until a rebuild.", """
             The store ignores new events, because it holds [higher versions from another
             database](rebuild.md#detect-versions-from-another-database), as after a staging reset.
-            Remedy: Check that nothing else feeds the store, then run `fanout rebuild CHILD`."""),
-    FOREIGN_STORE(Rule.ERROR, """
+            Remedy: Check that nothing else feeds the store, then run `fanout rebuild CHILD`. If the child was removed, run
+            `fanout resolve foreign_version` with the problem's subject."""),
+    FOREIGN_STORE(Rule.ERROR, "Data there may be lost.", """
             The child writes nothing and keeps its position, because [another database
             owns](opensearch.md#environments-and-tests) its index or Redis keys. Or several databases wrote there before
             the upgrade, and all still do.
             Remedy: Give each environment its own store: `fanout.index-prefix` for OpenSearch, another sink name or server for
             Redis. Only if this database has replaced the owner, run `fanout upgraded`, `fanout restored` or `fanout rebuild
             CHILD --force`: they overwrite the owner's data. Shards and databases per tenant declare `shared()`."""),
-    STORE_UNCHECKED(Rule.WARNING, """
+    STORE_UNCHECKED(Rule.WARNING, "No loss is known.", """
             `storeId()` fails, so fanout cannot tell whether the store was emptied.
             Remedy: Check the connection to the store, and the account's permissions."""),
     REBUILDING(Rule.WARNING, "No event is lost, but its data is incomplete.", """
             The store is incomplete until its rebuild ends.
             Remedy: Wait with `fanout rebuild --follow CHILD`."""),
-    BACKFILL_WAITING(Rule.WARNING, """
+    BACKFILL_WAITING(Rule.WARNING, "The events wait in the history.", """
             A `fromHistory()` child receives nothing yet, or a stream does not yet get the events that it
             [includes](../recipes/add-a-read-model.md#during-the-deploy).
             Remedy: Finish the rollout, and let running rebuilds end."""),
@@ -232,14 +236,14 @@ public enum ProblemKind {
             An instance missed events, because they expired before it read them.
             It is only a warning if the queue declares `dropBehind`.
             Remedy: Repair what its consumer missed. Then run `fanout resolve queue_lost_records QUEUE`."""),
-    IGNORED_TENANT(Rule.ERROR, """
+    IGNORED_TENANT(Rule.ERROR, "The consumer may have lost events.", """
             A `@FanoutConsumer` without `tenant` missed another tenant's event, because it shares its queue or does not declare it.
             Or items wait in a tenant's own instance, which no running node declares.
             Remedy: Give the bean a queue of its own and set `stream`, or set `tenant` to `"default"`. For a tenant's own instance,
             start its consumer, or deploy once with `ALL_TENANTS`."""),
-    ITEMS_SKIPPED(Rule.ERROR, """
+    ITEMS_SKIPPED(Rule.ERROR, "They are lost to this consumer.", """
             A consumer of `ALL_INSTANCES` skipped items without a method.
-            Remedy: Add the method and enqueue the events again, or narrow the instances' filters. Then run `fanout
+            Remedy: Add the method and enqueue the events again, or narrow the instances' filters, or add an empty method. Then run `fanout
             resolve`."""),
     TIMER_REFUSED(Rule.ERROR, "The timer is not lost.", """
             A [timer](timers.md)'s append fails, for example because its stream was deleted. The timer is retried
@@ -261,14 +265,14 @@ public enum ProblemKind {
             A timer has not fired although it has been due for a minute.
             Remedy: Start a node, let it work off its backlog, or end the transaction that locks the timer or its
             entity."""),
-    SUBSCRIPTION_STALE(Rule.ERROR, """
+    SUBSCRIPTION_STALE(Rule.ERROR, "Only subscribers may lose events.", """
             A process may serve stale data, because its [subscriptions](subscriptions.md) are behind by
             `LagLimits.late` (30 seconds).
             Remedy: Check its log and its database connection."""),
-    SUBSCRIBER_SLOW(Rule.WARNING, """
+    SUBSCRIBER_SLOW(Rule.WARNING, "Only subscribers may lose events.", """
             One subscriber is behind by `LagLimits.late`, because its calls block or are slow.
             Remedy: Take a thread dump. Give writes to clients a timeout."""),
-    SUBSCRIBER_FAILING(Rule.WARNING, """
+    SUBSCRIBER_FAILING(Rule.WARNING, "Only subscribers lose events.", """
             A subscriber threw or met an unreadable event in the last minute, and received a gap.
             Remedy: Fix the cause, which that process has logged."""),
     AUDIT_FINDINGS(Rule.ERROR, "Entries may be lost or wrong.", """
@@ -296,115 +300,121 @@ public enum ProblemKind {
     AUDIT_PARTIAL(Rule.ADVICE, "Lost or wrong entries may go unnoticed.", """
             The store hides some faults from the audit, and names them in `limitations()`.
             Remedy: Remove the limitation, or set `allowPartial`."""),
-    DOCUMENT_TRIGGER(Rule.ERROR, """
+    DOCUMENT_TRIGGER(Rule.ERROR, "No rows are lost.", """
             Documents can be stale, because triggers are missing, disabled or outdated, or their owner lacks
             privileges.
             Remedy: [Install](documents.md#triggers) them with the SQL from `Documents.triggerSql`, enable them, or
-            make the owner an appender. A refresh follows."""),
-    DOCUMENT_LEFTOVER(Rule.ADVICE, """
+            make the owner an appender. A refresh follows. For a view or a query, `fanout documents trigger-sql` prints that SQL
+            if its options repeat the whole definition."""),
+    DOCUMENT_LEFTOVER(Rule.ADVICE, "No change is lost.", """
             A table has triggers that the definition no longer needs. The advice is withheld while another version
             is known to run. A node's version is known once it has run the resolver or the refresher; with other
             nodes, it waits for an hour after the last start and names them.
             Remedy: Run the `drop function … cascade` that it gives, unless a named node, a planned deploy or a
             rollback needs the triggers."""),
-    DOCUMENT_DEFINITION(Rule.ERROR, """
+    DOCUMENT_DEFINITION(Rule.ERROR, "No rows are lost, but documents may be stale.", """
             The definition no longer fits the database, or a [policy](documents.md#row-level-security) or missing
             privilege stops loading.
             Remedy: Correct the definition, the tables or the role."""),
-    DOCUMENT_FAILED(Rule.ERROR, """
+    DOCUMENT_FAILED(Rule.ERROR, "No rows are lost.", """
             A document is too large or too slow, has a duplicate id, or makes the query fail. It keeps its previous
             content, and the others continue.
             Remedy: Correct the rows or the query. fanout retries on its next change, and every 5 seconds to 20
             minutes. `fanout documents refresh NAME ID...` retries at once."""),
-    DOCUMENT_DELETIONS(Rule.ERROR, """
+    DOCUMENT_DELETIONS(Rule.ERROR, "The held deletions have not run.", """
             A refresh would delete many documents. It holds them back, because the query may be wrong.
             Remedy: Correct the query, or run `fanout documents confirm-deletions NAME`."""),
-    DOCUMENT_REFRESH(Rule.ERROR, """
+    DOCUMENT_REFRESH(Rule.ERROR, "No rows are lost, but documents may be stale.", """
             A refresh cannot list its ids. After a `statement_timeout`, it tries again with ten minutes.
             Remedy: Correct the query or the rows, or cancel the refresh."""),
-    DOCUMENT_LOOKUP(Rule.ADVICE, """
+    DOCUMENT_LOOKUP(Rule.ADVICE, "No change is lost.", """
             Each change scans a table, because a lookup has no index.
             Remedy: Create the index. For a derived lookup, the problem gives the statement."""),
-    DOCUMENT_SCAN(Rule.ADVICE, """
+    DOCUMENT_SCAN(Rule.ADVICE, "No change is lost.", """
             Each change reads 10,000 rows or more of one table, to [load a document](documents.md#set-up) or in a lookup.
-            Remedy: Create the index that the problem gives, or replace a grouped subquery with a lateral one."""),
-    DOCUMENT_QUERY(Rule.ADVICE, """
+            Remedy: Create the index that the problem gives, and let the query reach each large table from the id, by equality on
+            an indexed column or expression. PostgreSQL computes a grouped subquery or a shared CTE in full, so use a lateral one."""),
+    DOCUMENT_QUERY(Rule.ADVICE, "No rows are lost.", """
             A subquery has a clause such as `LIMIT` that may span documents, or the query reads a table
             [recursively](documents.md#trees) and its lookup does not.
-            Remedy: Check that your lookups find all that a change affects."""),
-    DOCUMENT_VERSION(Rule.ADVICE, """
+            Remedy: Correlate the subquery, or check that your lookups find all that a change affects. For a tree, use `WITH RECURSIVE`
+            in the lookup, or `refreshAllOn(..)`. If the lookup finds the descendants in another way, add `/* recursive */` to it."""),
+    DOCUMENT_VERSION(Rule.ADVICE, "No rows are lost, but documents may be stale.", """
             The server is [newer than this release knows](documents.md#watch-tables), so only the sweep
-            checks the derived lookups.
-            Remedy: Upgrade fanout."""),
-    DOCUMENT_FUNCTION(Rule.ADVICE, """
+            checks the derived lookups. An unchanged definition keeps its stored lookups, and a changed one may get incomplete ones.
+            Remedy: Upgrade fanout. Declare a table whose changes refresh all documents with `table(..)` or `refreshAllOn(..)`."""),
+    DOCUMENT_FUNCTION(Rule.ADVICE, "No rows are lost, but documents may be stale.", """
             Documents can be stale, because the query calls a function that may read other tables.
             Remedy: Watch those tables, and name the function in `unwatched`."""),
-    DOCUMENT_POLICY(Rule.ADVICE, """
+    DOCUMENT_POLICY(Rule.ADVICE, "Documents may be missing.", """
             A table has [row-level security](documents.md#row-level-security), which can hide rows from a query, a
-            lookup or a loader.
+            lookup or a loader. fanout tests only a sample of a large table.
             Remedy: Check that the role sees every row to publish; if not, give it `BYPASSRLS` or a policy
             `using (true)`. Only then call `allowRowSecurity()`, because a hidden row then counts as deleted, and its
             document is deleted from the stores."""),
-    DOCUMENT_DRIFT(Rule.WARNING, """
+    DOCUMENT_DRIFT(Rule.WARNING, "No rows are lost.", """
             The [sweep](documents.md#the-sweep) found a difference that no recorded change explains. The warning
             ends after ten minutes and one pass without another.
-            Remedy: Look for writes under `session_replication_role = replica`, a table that is not watched, a
-            missing event, or an aggregate without `order by`."""),
-    DOCUMENT_UNSTABLE(Rule.ADVICE, """
+            Remedy: Look for writes under `session_replication_role = replica`, such as logical replication; a table that is not
+            watched, or that only a function or loader reads; a wrong lookup, a missing event, or an aggregate without `order by`."""),
+    DOCUMENT_UNSTABLE(Rule.ADVICE, "No rows are lost, but documents may be stale.", """
             A document differs from one load to the next, so the sweep does not publish it.
             Remedy: Remove the current time and random values from the content, and order each aggregate."""),
-    DOCUMENT_CLOCK(Rule.ADVICE, """
+    DOCUMENT_CLOCK(Rule.ADVICE, "No rows are lost.", """
             The query reads the clock, which only the sweep follows.
             Remedy: Store the timestamp and compare it when you read, or accept the delay with `unwatched("now")`."""),
-    DOCUMENT_SWEEP(Rule.WARNING, """
+    DOCUMENT_SWEEP(Rule.WARNING, "No rows are lost.", """
             The sweep has failed three times in a row, for example because a table is locked or listing ids takes over
             20 seconds.
             Remedy: For a lock, wait for the transaction that holds it, or end it. Otherwise correct the query or the
             rows, or index the id."""),
-    DOCUMENT_CHILD(Rule.ERROR, """
-            A child [lacks the documents](documents.md#add-a-handler-later) from before it was attached.
-            Remedy: Rebuild it, call `republish()`, or name it in `partialChildren`."""),
-    DOCUMENT_ORPHANED(Rule.WARNING, """
+    DOCUMENT_CHILD(Rule.ERROR, "No rows are lost.", """
+            A child [lacks the documents](documents.md#add-a-handler-later) from before it, or a child upstream, was attached.
+            Remedy: Rebuild it, or name it in `partialChildren`. If the rebuild is refused, call `republish()`, which sends all
+            documents to every child again."""),
+    DOCUMENT_ORPHANED(Rule.WARNING, "No rows are lost, but documents may be stale.", """
             Triggers have recorded changes for over a minute, and `NAME.resolver` is not attached.
             Remedy: Start an application that declares the documents. If they were removed, drop their trigger
             functions with `cascade`, and delete their rows from `document_change`."""),
-    DOCUMENT_BACKLOG(Rule.WARNING, """
+    DOCUMENT_BACKLOG(Rule.WARNING, "No rows are lost, but documents may be stale.", """
             A large change is unfinished after five minutes.
             Remedy: Check that the child `NAME.refresher` runs."""),
-    MAPPING_CHANGED(Rule.ADVICE, """
+    MAPPING_CHANGED(Rule.ADVICE, "No data is lost.", """
             A search index keeps its old mapping and settings, although the sink declares others.
             Remedy: If the server refuses them, correct them. Then run [`fanout rebuild CHILD
             --beside`](opensearch.md#rebuild-and-verify)."""),
-    METADATA_SEARCHED(Rule.ADVICE, """
+    METADATA_SEARCHED(Rule.ADVICE, "No data is lost.", """
             A search that names no field also matches the entity type and the tenant in the field `fanout`.
             Remedy: Run `fanout rebuild CHILD --beside`, or [set the default fields](opensearch.md#search-the-index)."""),
-    KEYWORDS_SEARCHED(Rule.ADVICE, """
+    KEYWORDS_SEARCHED(Rule.ADVICE, "No data is lost.", """
             A `phrase_prefix` search that names no field fails on a keyword field.
-            Remedy: Set `lenient` in the query, or [change the default fields](opensearch.md#search-the-index)."""),
-    KAFKA_PARTITIONS_ADDED(Rule.VARIES, """
+            Remedy: Set `lenient` in the query, or [change the default fields](opensearch.md#search-the-index). `fanout rebuild CHILD
+            --beside` gives each declared keyword a text subfield, unless it has options such as a normalizer."""),
+    KAFKA_PARTITIONS_ADDED(Rule.VARIES, "No record is lost.", """
             A compacted topic keeps deleted payloads, because added partitions have moved its keys. It is only a
             warning if the sink cannot check the topic.
             Remedy: [Move to a new topic](kafka.md#do-not-add-partitions-to-a-compacted-topic)."""),
-    KAFKA_KEY_CHANGED(Rule.ERROR, """
+    KAFKA_KEY_CHANGED(Rule.ERROR, "No record is lost.", """
             A compacted topic keeps outdated records, because the sink no longer uses their keys.
             Remedy: [Move to a new topic](kafka.md#do-not-add-partitions-to-a-compacted-topic)."""),
-    KAFKA_KEY_SHARED(Rule.VARIES, """
+    KAFKA_KEY_SHARED(Rule.VARIES, "Records may be lost.", """
             Compaction can drop an entity's record, because entities share a key. It is only a warning if the sink
             cannot check the topic.
             Remedy: Give each entity its own key or turn compaction off, then rebuild."""),
-    FILTER_ROLLOUT(Rule.ERROR, """
+    FILTER_ROLLOUT(Rule.ERROR, "Only events that were not parked are lost.", """
             A child has parked events that only [a rolled-back release accepts](changing-streams.md#roll-back-a-filter), or it
             has filtered those of a second service that used its name.
             Remedy: Deploy a release that accepts them, and fanout requeues them. `fanout resolve` drops them."""),
-    NAME_CONFLICT(Rule.ERROR, """
+    NAME_CONFLICT(Rule.ERROR, "A handler may lose events.", """
             Running processes declare [different handlers with one name](changing-streams.md#use-a-name-in-one-service).
             Remedy: Rename the handler that was added last, or finish the rollout."""),
-    HANDLER_DETACHED(Rule.ERROR, """
+    HANDLER_DETACHED(Rule.ERROR, "It may lose events.", """
             A running process declares a `@FanoutHandler` that was detached or renamed.
             Remedy: Call `children().attach(name)` in that process, or rename or remove the handler."""),
-    EVENTS_NOT_ROUTED(Rule.ERROR, """
+    EVENTS_NOT_ROUTED(Rule.ERROR, "Only this stream's readers lose them.", """
             A `@FanoutHandler` or a stream has missed events that went [only to other
-            streams](changing-streams.md#add-or-remove-an-entity-type).
+            streams](changing-streams.md#add-or-remove-an-entity-type). A rebuild does not replay them. The publisher selects its own
+            streams, or gave the events another entity type than the handler expects. A node checks only the events since its start.
             Remedy: Declare the stream in the publisher, or let it include the others. If you intend this, set the
             handler's `stream`, or append with `publish(..)`. Then run `fanout resolve`. A stream's report returns only
             for another entity type or a new child."""),
@@ -415,7 +425,7 @@ public enum ProblemKind {
             Another process narrowed a declared instance's filter for a while.
             Remedy: Check for missed events. Upgrade all processes, and do not `register` a declared instance. Then
             run `fanout resolve`."""),
-    HISTORY_NOT_PRUNED(Rule.WARNING, """
+    HISTORY_NOT_PRUNED(Rule.WARNING, "Nothing is lost.", """
             The history grows, because expired entities wait for an index.
             Remedy: Create the index that the problem names.""");
 
@@ -456,10 +466,6 @@ public enum ProblemKind {
     private final Rule rule;
     private final String loss;
     private final String description;
-
-    ProblemKind(Rule rule, String description) {
-        this(rule, "", description);
-    }
 
     ProblemKind(Rule rule, String loss, String description) {
         this.rule = rule;

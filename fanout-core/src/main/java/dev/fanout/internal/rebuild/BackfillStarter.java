@@ -105,7 +105,7 @@ public final class BackfillStarter<T> implements Worker {
                 .forEach(stream -> causes.putIfAbsent(
                         stream.name(),
                         "stream '" + stream.name() + "' gets the events that it includes only once its rebuilds"
-                                + " have ended. Its children without fromHistory() then need a rebuild"));
+                                + " have ended. Its handlers without fromHistory() then need a rebuild"));
         report(causes);
         if (gains.step(layout)) {
             return NextStep.after(BETWEEN_BATCHES);
@@ -120,7 +120,7 @@ public final class BackfillStarter<T> implements Worker {
         UpstreamChain.requireComplete(spec, planner.engineConfig(), planner.childRegistry(), layout);
         if (IntStream.range(0, layout.stream(child.stream()).orElseThrow().partitions())
                 .anyMatch(at -> store.cursors().cursor(child, at).counts().sum() > 0)) {
-            throw new StartRefusedException("an earlier release has delivered events to child '" + name
+            throw new StartRefusedException("an earlier release has delivered events to handler '" + name
                     + "', which its history would repeat; run `fanout rebuild " + name + "`");
         }
         String epoch = AttachmentEpochs.historyBackfill(DeclarationMapper.epoch(store.platform()));

@@ -69,8 +69,7 @@ final class WatchedCoordinator implements Worker {
                 .map(steps -> ProblemKind.REBUILD_STALLED.problem(
                         rebuild.child(),
                         activity + " generation " + rebuild.generation() + " makes no progress: " + steps.cause(),
-                        "See the log or the thread dump of the node that owns " + name()
-                                + ". The rebuild retries by itself."));
+                        "See the logs or the thread dump of the node that owns " + name() + ". The rebuild retries."));
     }
 
     @Override

@@ -164,8 +164,7 @@ final class HistoryPolicyPruner {
     private static Status.Problem held(String child) {
         return ProblemKind.HISTORY_HELD.problem(
                 child,
-                "the history policy removes no events that reach this child, because it is being rebuilt or is further"
-                        + " behind than its stream's retention",
-                "let the child catch up, finish or cancel its rebuild, or detach it");
+                "the history policy removes no events that reach this handler or queue, because it is being rebuilt or far behind",
+                "Let it catch up or finish its rebuild.");
     }
 }

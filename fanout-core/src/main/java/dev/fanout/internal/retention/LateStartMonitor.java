@@ -75,9 +75,7 @@ public final class LateStartMonitor {
     private static Problem problem(String child) {
         return ProblemKind.LATE_START.problem(
                 child,
-                "the child is declared fromBeginning(), but has not received the oldest events: retention had removed"
-                        + " them, or it or a child upstream was attached at the tail",
-                "run `fanout rebuild " + child
-                        + "`; if the child does not need those events, remove fromBeginning() from its declaration");
+                "it is declared fromBeginning(), but has not received the oldest events",
+                "Run `fanout rebuild " + child + "`. Only if losing them is acceptable, remove fromBeginning().");
     }
 }

@@ -51,6 +51,11 @@ public final class WarningThrottle {
         }
     }
 
+    /** Returns whether an event's failure has a warning in its logging context this minute, and so needs no other. */
+    public synchronized boolean hasWarnedInContext(String child, @Nullable Object eventId) {
+        return windows.values().stream().anyMatch(window -> window.keys.contains(child + " " + eventId + " 1"));
+    }
+
     private synchronized boolean admits(String kind) {
         flush();
         Window window = windows.computeIfAbsent(kind, first -> new Window(clock.getAsLong()));

@@ -145,12 +145,13 @@ public final class StoreCheckWorker extends ForwardingWorker {
             LOG.debug("child={} cannot check whether its store was emptied", attachment.child(), failure);
         }
         failing = true;
+        var problem = ProblemKind.STORE_UNCHECKED.problem(
+                attachment.child(),
+                "cannot check whether the handler's target was emptied: " + FailureText.summary(failure),
+                "Check the connection to the target, and the account's permissions.");
         store.lag()
                 .report(
-                        ProblemKind.STORE_UNCHECKED.problem(
-                                attachment.child(),
-                                "cannot check whether the derived store was emptied: " + FailureText.summary(failure),
-                                "Check the connection to the derived store, and the account's permissions."),
+                        problem,
                         INTERVAL.multipliedBy(3).plus(context.settings().handlerTimeout()));
     }
 }

@@ -9,6 +9,7 @@ import dev.fanout.internal.runtime.Worker;
 import dev.fanout.internal.store.Storage;
 import dev.fanout.internal.topology.EngineConfig;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -56,17 +57,17 @@ final class SubscriptionProblemReporter implements Worker {
 
     @Override
     public NextStep step() {
-        Map<String, Problem> problems = find();
+        List<Problem> problems = find();
         boolean wrote = false;
         for (String kind : List.copyOf(reported.keySet())) {
-            if (!problems.containsKey(kind)) {
+            if (problems.stream().map(Problem::kind).noneMatch(kind::equals)) {
                 store.lag().resolve(kind, subject);
                 reported.remove(kind);
                 wrote = true;
             }
         }
         long now = store.platform().nanoTime();
-        for (Problem problem : problems.values()) {
+        for (Problem problem : problems) {
             Long last = reported.get(problem.kind());
             if (last == null || now - last >= RENEWAL.toNanos()) {
                 store.lag().report(problem, StallReporter.VALIDITY);
@@ -87,46 +88,39 @@ final class SubscriptionProblemReporter implements Worker {
         return !reported.isEmpty();
     }
 
-    private Map<String, Problem> find() {
-        Map<String, Problem> problems = new HashMap<>();
+    private List<Problem> find() {
+        List<Problem> problems = new ArrayList<>();
         synchronized (feed) {
             List<SubscriberCursor> cursors = feed.cursors();
             boolean stale = feed.staleness().compareTo(late.plus(pollInterval)) > 0;
             if (stale) {
-                add(
-                        problems,
-                        ProblemKind.SUBSCRIPTION_STALE,
+                problems.add(ProblemKind.SUBSCRIPTION_STALE.problem(
+                        subject,
                         "subscribers of " + subject + " receive no current events",
                         Objects.requireNonNullElse(
                                 reader.failure(), "the reader is behind, or waits for the database or an upcaster"),
-                        "Check that process's log and its connection to the database.");
+                        "Check that process's logs and its connection to the database."));
             }
             long slow = cursors.stream()
                     .filter(cursor -> cursor.backlogAge().compareTo(late) > 0)
                     .count();
             if (slow > 0 && !stale) {
-                add(
-                        problems,
-                        ProblemKind.SUBSCRIBER_SLOW,
+                problems.add(ProblemKind.SUBSCRIBER_SLOW.problem(
+                        subject,
                         slow + " of " + cursors.size() + " subscribers of " + subject + " are late",
                         "a subscriber blocks, is slower than the stream, or keeps failing in onGap",
-                        "Take a thread dump of that process. Give writes to clients a timeout.");
+                        "Take a thread dump of that process. Give writes to clients a timeout."));
             }
             cursors.stream()
                     .map(cursor -> cursor.failureWithin(FAILURE_SHOWN_FOR))
                     .filter(Objects::nonNull)
                     .findFirst()
-                    .ifPresent(failure -> add(
-                            problems,
-                            ProblemKind.SUBSCRIBER_FAILING,
+                    .ifPresent(failure -> problems.add(ProblemKind.SUBSCRIBER_FAILING.problem(
+                            subject,
                             "a subscriber of " + subject + " has missed events in the last minute",
                             failure,
-                            "Fix the cause, which that process has logged. The subscriber was given a gap."));
+                            "Fix the cause, which that process has logged. The subscriber was given a gap.")));
         }
         return problems;
-    }
-
-    private void add(Map<String, Problem> problems, ProblemKind kind, String summary, String cause, String remedy) {
-        problems.put(kind.id(), kind.problem(subject, summary, cause, remedy));
     }
 }

@@ -86,7 +86,8 @@ class ProblemCatalogueTest {
     void java_uses_catalogued_kinds() throws IOException {
         assertThat(find("(?:Problem\\(|String KIND =|(?=\"hibernate_))\\s*\"([a-z_]+)\"", sources(".java")))
                 .map(ProblemCatalogueTest::kind)
-                .contains(ProblemKind.KAFKA_KEY_SHARED, ProblemKind.IGNORED_TENANT, ProblemKind.HIBERNATE_CACHE);
+                .contains(
+                        ProblemKind.KAFKA_KEY_SHARED, ProblemKind.KAFKA_PARTITIONS_ADDED, ProblemKind.HIBERNATE_CACHE);
     }
 
     private static Severity classified(String kind, Severity stored) {

@@ -8,18 +8,24 @@ import dev.fanout.cli.ProblemTexts.Text;
 import dev.fanout.internal.problem.ProblemKind;
 import dev.fanout.internal.problem.RebuildProblems;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.Stream;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** Holds every variant of every problem's text to the rules of {@link ProblemWording}. */
 class ProblemTextsTest {
 
+    private static final String SQL_KIND =
+            "(?:select [\\w., ]*|\\()'(document_\\w+|history_not_pruned|tables_emptied)'(?:,| as kind)";
+    private static final Pattern SQL_PROBLEM = Pattern.compile("(?s)" + SQL_KIND + "(.*?)(?=" + SQL_KIND + "|;\\n)");
+    private static final Pattern SQL_LITERAL = Pattern.compile("'((?:[^']++|'')*)'");
     private static final List<Text> TEXTS = new ArrayList<>();
 
     @BeforeAll
@@ -28,18 +34,38 @@ class ProblemTextsTest {
         TEXTS.addAll(sqlTexts());
     }
 
-    /** Returns the texts that SQL builds. */
-    private static List<Text> sqlTexts() {
-        return List.of();
+    /** Returns the texts that SQL builds. Each has all literals that follow its kind, and so all variants together. */
+    private static List<Text> sqlTexts() throws IOException {
+        String store = "../src/main/resources/dev/fanout/postgres/";
+        String documents = "../documents/src/main/resources/dev/fanout/documents/sql/";
+        StringBuilder sql = new StringBuilder();
+        for (String file : List.of(
+                store + "definition/documents.sql",
+                store + "definition/document-changes.sql",
+                store + "sql/cluster/read-problems.sql",
+                documents + "sweep/read-warnings.sql",
+                documents + "trigger/find-leftovers.sql")) {
+            sql.append(Files.readString(Path.of(file)).replaceAll("(?m)^ *--.*", ""))
+                    .append(";\n");
+        }
+        return SQL_PROBLEM
+                .matcher(sql)
+                .results()
+                .map(row -> new Text(row.group(1), "SQL", row.group(1).replace('_', ' '), "", literals(row.group(2))))
+                .toList();
     }
 
-    static Stream<ProblemKind> kinds() {
-        // PENDING: the kinds without a sentence on loss are not rewritten yet.
-        return Stream.of(ProblemKind.values()).filter(kind -> !loss(kind, false).isEmpty());
+    private static String literals(String sql) {
+        return SQL_LITERAL
+                .matcher(sql)
+                .results()
+                .map(literal -> literal.group(1).replaceAll("%(\\d\\$)?[sIL]", ProblemTexts.VALUE))
+                .collect(Collectors.joining(" "))
+                .replaceFirst("(run|at a time): .*", "$1: " + ProblemTexts.VALUE); // the command ends the text
     }
 
     @ParameterizedTest
-    @MethodSource("kinds")
+    @EnumSource
     void each_text_is_short_and_plain_and_says_whether_anything_is_lost(ProblemKind kind) {
         assertThat(TEXTS)
                 .filteredOn(text -> text.kind().equals(kind.id()))
@@ -57,6 +83,7 @@ class ProblemTextsTest {
                 .anyMatch(text -> text.contains("that tenant's later events"))
                 .anyMatch(text -> text.contains("its owners keep dying"))
                 .anyMatch(text -> text.contains("runs only the fallback"))
+                .anyMatch(text -> text.contains("Enable disabled triggers"))
                 .anyMatch(text -> text.contains("--accept-fewer-rows"))
                 .anyMatch(text -> text.contains("HistoryPolicy.all()"));
     }

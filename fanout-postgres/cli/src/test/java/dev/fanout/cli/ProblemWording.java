@@ -69,7 +69,11 @@ final class ProblemWording {
         if (loss.isEmpty()) {
             found.add("no sentence on loss");
         }
-        UNEXPLAINED.matcher(prose(shown)).results().forEach(word -> found.add("says '" + word.group() + "'"));
+        // The default summary only spells the kind's key, and a property's name is not prose.
+        String explained = prose(shown)
+                .replaceFirst("^§: " + text.kind().replace('_', ' '), "")
+                .replaceAll("§\\.[\\w-]+", "");
+        UNEXPLAINED.matcher(explained).results().forEach(word -> found.add("says '" + word.group() + "'"));
         int warning = text.remedy().indexOf("Only if losing");
         if (LOSING.matcher(warning < 0 ? text.remedy() : text.remedy().substring(0, warning))
                 .find()) {

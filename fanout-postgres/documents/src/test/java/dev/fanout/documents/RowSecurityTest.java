@@ -254,7 +254,7 @@ class RowSecurityTest {
             node.applied();
             assertThat(database.column(kinds)).containsExactly("document_policy");
             assertThat(database.text("select remedy from fanout.document_problems"))
-                    .containsSubsequence("BYPASSRLS", "allowRowSecurity()", "deleted from the stores");
+                    .containsSubsequence("BYPASSRLS", "Only if losing hidden rows' documents", "allowRowSecurity()");
         }
         try (Node node = new Node(database.pool(4), definition.allowRowSecurity())) {
             node.applied();

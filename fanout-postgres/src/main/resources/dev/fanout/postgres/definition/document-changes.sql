@@ -201,8 +201,8 @@ select f.definition collate pg_catalog."default" as definition from found f wher
 -- Changes that no resolver's lag shows. The first minute is left to an application that is starting.
 create or replace view ${schema}.document_orphans as
 select d.definition, 'document_orphaned' as kind, 'WARNING' as severity,
-       format('Triggers record changes for documents %1$s, but child %1$s.resolver is not attached.', d.definition) as cause,
-       format('Start an application that declares the documents. If they were removed, drop their trigger functions with CASCADE, and run:'
+       format('Triggers record changes for documents %1$s, but %1$s.resolver is not attached.', d.definition) as cause,
+       format('Start an application that declares the documents. Only if they were removed, drop their trigger functions with CASCADE, and run:'
               ' delete from ${schema}.document_change where definition = %L', d.definition) as remedy
   from ${schema}.document_change_definitions d
  where not exists (select from ${schema}.attachment a where a.child = d.definition || '.resolver' and a.detached_at is null)

@@ -500,9 +500,8 @@ select s.definition, 'document_trigger' as kind, 'ERROR' as severity,
        'Documents ' || s.definition || ' can miss changes: '
            || string_agg(format('the triggers of %I.%I are %s', s.schema_name, s.table_name, f.fault), '; ' order by s.table_name)
            || '.' as cause,
-       'Run the SQL from Documents.triggerSql as an appender that owns the tables, or restart with installTriggers(). For a view or'
-           ' a query, fanout documents trigger-sql prints that SQL if its options repeat the whole definition; see its --help.'
-           ' Enable disabled triggers with ALTER TABLE. A refresh then starts by itself.' as remedy
+       'Run the SQL from Documents.triggerSql or fanout documents trigger-sql as an appender that owns the tables, or restart with'
+           ' installTriggers(). Enable disabled triggers with ALTER TABLE.' as remedy
   from ${schema}.document_source s
  cross join lateral ${schema}.document_trigger_fault(s.schema_name, s.table_name, s.function_name, s.marker, s.triggers) f (fault)
  where f.fault is not null
@@ -522,7 +521,7 @@ select f.definition, 'document_failed', 'ERROR',
 union all
 select j.definition, 'document_deletions', 'ERROR',
        format('A refresh of documents %s would delete %s of them, and waits for confirmation.', j.definition, sum(j.deletions)),
-       format('If the query is wrong, correct it. Otherwise run: select ${schema}.confirm_document_deletions(%L)', j.definition)
+       format('Check the query. Only if losing these documents is acceptable, run: select ${schema}.confirm_document_deletions(%L)', j.definition)
   from ${schema}.document_job j
  where j.state = 'held'
  group by j.definition
@@ -536,7 +535,7 @@ select j.definition, 'document_refresh', 'ERROR',
 union all
 select j.definition, 'document_backlog', 'WARNING',
        format('A large change has not reached all documents %s within five minutes.', j.definition),
-       format('Watch its progress in the view ${schema}.document_refreshes. Check that child %s.refresher runs.', j.definition)
+       format('Watch its progress in the view ${schema}.document_refreshes. Check that %s.refresher runs.', j.definition)
   from ${schema}.document_job j
  where j.reason = 'change' and j.requested_at < clock_timestamp() - interval '5 minutes'
  group by j.definition;

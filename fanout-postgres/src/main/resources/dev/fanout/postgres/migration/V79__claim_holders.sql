@@ -36,3 +36,7 @@ ${define:claim_instance}
 ${define:claim_instances}
 ${grant:execute on claim_instance like hold_items}
 ${grant:execute on claim_instances like hold_items}
+
+-- The problems' texts change, and the columns stay.
+${define:document_problems}
+${define:document_orphans}

@@ -50,8 +50,8 @@ final class CompactionMonitor {
     private static final Logger LOG = LoggerFactory.getLogger(KafkaSink.class);
 
     private static final String KIND = "kafka_partitions_added";
-    private static final String REMEDY = "Publish to a new topic, rebuild the child, move the consumers, and delete"
-            + " this topic. Never add partitions to a compacted topic.";
+    private static final String REMEDY =
+            "Publish to a new topic, rebuild the handler, move the consumers, and delete this topic.";
     private static final int SAMPLE_RECORDS = 200;
     private static final Duration SAMPLE_TIMEOUT = Duration.ofSeconds(30);
     private static final Duration INTERVAL = Duration.ofMinutes(10);
@@ -224,15 +224,10 @@ final class CompactionMonitor {
 
     private void reportSharedKeys(String topic, Severity severity, String advice) {
         if (withSharedKeys.contains(topic)) {
-            keyProblems.put(
-                    topic,
-                    new Problem(
-                            "kafka_key_shared",
-                            topic,
-                            severity,
-                            "Several entities have the same key in the Kafka topic " + topic
-                                    + ". Compaction keeps the records of only one of them.",
-                            "Give each entity its own key or turn compaction off, then rebuild the child." + advice));
+            String cause = "Several entities have the same key in the Kafka topic " + topic
+                    + ". Compaction keeps the records of only one of them.";
+            String remedy = "Give each entity its own key or turn compaction off, then rebuild the handler." + advice;
+            keyProblems.put(topic, new Problem("kafka_key_shared", topic, severity, cause, remedy));
         }
     }
 
@@ -316,33 +311,21 @@ final class CompactionMonitor {
     }
 
     private static Problem confirmed(String topic) {
-        return new Problem(
-                KIND,
-                topic,
-                Severity.ERROR,
-                "Keys of the compacted Kafka topic " + topic + " have moved, because partitions were added. The old"
-                        + " partitions keep the payloads of deleted and erased entities.",
-                REMEDY);
+        String cause = "Keys of the compacted Kafka topic " + topic + " have moved, because partitions were added."
+                + " The old partitions keep the payloads of deleted and erased entities.";
+        return new Problem(KIND, topic, Severity.ERROR, cause, REMEDY);
     }
 
     private static Problem keyChanged(String topic) {
-        return new Problem(
-                "kafka_key_changed",
-                topic,
-                Severity.ERROR,
-                "The compacted Kafka topic " + topic
-                        + " holds records under keys that the sink no longer uses. Updates,"
-                        + " deletes and erasures do not replace them.",
-                "Publish to a new topic, rebuild the child, move the consumers, and delete this topic.");
+        String cause = "The compacted Kafka topic " + topic + " holds records under keys that the sink no longer uses."
+                + " Updates, deletes and erasures do not replace them.";
+        return new Problem("kafka_key_changed", topic, Severity.ERROR, cause, REMEDY);
     }
 
     private static Problem suspected(String topic) {
-        return new Problem(
-                KIND,
-                topic,
-                Severity.WARNING,
-                "Partitions were added to the Kafka topic " + topic + ". If it is compacted, the old partitions keep"
-                        + " the payloads of deleted and erased entities.",
-                "Allow the producer DescribeConfigs and Read on the topic, so that the sink can check it.");
+        String cause = "Partitions were added to the Kafka topic " + topic + ". If it is compacted, the old partitions"
+                + " keep the payloads of deleted and erased entities.";
+        String remedy = "Allow the producer DescribeConfigs and Read on the topic, so that the sink can check it.";
+        return new Problem(KIND, topic, Severity.WARNING, cause, remedy);
     }
 }

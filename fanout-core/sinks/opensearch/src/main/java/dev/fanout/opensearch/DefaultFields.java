@@ -115,14 +115,13 @@ final class DefaultFields {
         collect("", object(serving, "mappings", "properties"), new TreeSet<>(), keywords);
         return keywords.isEmpty()
                 ? List.of()
-                : List.of(
-                        ProblemKind.KEYWORDS_SEARCHED.problem(
-                                name,
-                                "a phrase_prefix search of '" + name
-                                        + "' that names no field fails on keyword fields such as '"
-                                        + keywords.iterator().next() + "'",
-                                "Set \"lenient\": true in such a query. To end this advice, set the index's " + SETTING
-                                        + " to your own list. Or run `fanout rebuild CHILD --beside`, which gives each declared keyword a text subfield, unless it has options such as a normalizer."));
+                : List.of(ProblemKind.KEYWORDS_SEARCHED.problem(
+                        name,
+                        "a phrase_prefix search of '" + name
+                                + "' that names no field fails on keyword fields such as '"
+                                + keywords.iterator().next() + "'",
+                        "Set \"lenient\": true in such a query, or set the index's " + SETTING
+                                + ", or run `fanout rebuild CHILD --beside`."));
     }
 
     static List<Problem> problems(String name, JsonObject serving) {
@@ -132,13 +131,8 @@ final class DefaultFields {
         }
         String cause = "a search of '" + name
                 + "' that names no field also matches the entity type and the tenant in the field 'fanout'";
-        return List.of(new Problem(
-                "metadata_searched",
-                name,
-                Severity.WARNING,
-                cause,
-                cause,
-                "Set the index's " + SETTING + " to your text fields, or to [\"" + MARKER
-                        + "\"] to let the sink list them."));
+        String remedy = "Set the index's " + SETTING + " to your text fields, or to [\"" + MARKER
+                + "\"] to let the sink list them.";
+        return List.of(new Problem("metadata_searched", name, Severity.WARNING, cause, remedy));
     }
 }

@@ -55,7 +55,7 @@ final class IndexOwnership extends ManagedStore {
 
     @Override
     protected String howToSeparate() {
-        return "use another index or another cluster (in Spring Boot, fanout.index-prefix renames the indexes)";
+        return "use another index or cluster (in Spring Boot, set fanout.index-prefix)";
     }
 
     @Override

@@ -178,7 +178,7 @@ final class MappingCheck {
         return problem(
                 isSame
                         ? "add a field that stored documents may hold unindexed"
-                        : "differ from those that its index was created with, and are not in effect",
+                        : "differ from its index, and are not in effect",
                 (mayRebuild ? rebuildOnce(index, meta) : "")
                         + "Deploy them to every node, then run `fanout rebuild CHILD --beside`.");
     }
@@ -257,6 +257,6 @@ final class MappingCheck {
 
     private List<Problem> problem(String what, String remedy) {
         String cause = "the declared mapping or settings of '" + name + "' " + what;
-        return List.of(new Problem("mapping_changed", name, Severity.WARNING, cause, cause, remedy));
+        return List.of(new Problem("mapping_changed", name, Severity.WARNING, cause, remedy));
     }
 }

@@ -85,8 +85,8 @@ class RedisOwnerTest {
         Problem problem = awaitError(staging, "writes nothing");
         assertThat(problem.severity()).isEqualTo(Status.Severity.ERROR);
         assertThat(problem.remedy())
-                .contains("own store", "fanout upgraded", "fanout restored", "rebuild --force cache", "shared()")
-                .contains("another sink name or another server", "overwrite the other database's data")
+                .contains("Separate them", "fanout upgraded", "fanout restored", "rebuild --force cache", "shared()")
+                .contains("another sink name or another server", "Only if losing the other's data is acceptable")
                 .doesNotContain("index-prefix", "opensearch");
         Status stuck = await().atMost(TIMEOUT)
                 .until(

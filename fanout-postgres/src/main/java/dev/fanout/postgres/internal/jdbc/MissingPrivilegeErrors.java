@@ -10,21 +10,23 @@ import org.jspecify.annotations.Nullable;
 /** Builds the startup errors for missing database privileges. */
 public final class MissingPrivilegeErrors {
 
-    /** Ends a refusal with the remedy that needs no DBA. */
-    private static final String TOOL_REMEDY =
-            ". Alternatively, let the application's Flyway or Liquibase migrate the schema and grant"
-                    + " the privileges: set fanout.migration=flyway or liquibase in Spring Boot, or add FanoutCallback to Flyway"
-                    + " and move your callbacks out of the package db.callback, where they make Flyway drop all others";
-
     private MissingPrivilegeErrors() {}
 
     public static StartRefusedException refused(StoreContext storeContext, String role, String missing) {
         return refused(storeContext, role, missing, null);
     }
 
-    /** Returns a refusal for a missing migration or grant, and adds the migration tools as a remedy. */
+    /** Returns a refusal for a missing migration or grant, and adds the application's migration tool as a remedy. */
     public static StartRefusedException schemaNotPrepared(String message, @Nullable Throwable cause) {
-        return RefusalReason.SCHEMA_NOT_PREPARED.mark(new StartRefusedException(message + TOOL_REMEDY, cause));
+        ClassLoader loader = Thread.currentThread().getContextClassLoader();
+        String remedy = loader != null && loader.getResource("org/flywaydb/core/Flyway.class") != null
+                ? ". Alternatively, let the application's Flyway migrate the schema and grant the privileges: set"
+                        + " fanout.migration=flyway in Spring Boot, or add FanoutCallback to Flyway and move your"
+                        + " callbacks out of the package db.callback, where they make Flyway drop all others"
+                : loader != null && loader.getResource("liquibase/Liquibase.class") != null
+                        ? ". Alternatively, let Liquibase do this: set fanout.migration=liquibase in Spring Boot"
+                        : "";
+        return RefusalReason.SCHEMA_NOT_PREPARED.mark(new StartRefusedException(message + remedy, cause));
     }
 
     /** Converts an SQL failure to a {@link StartRefusedException}. Returns outages and other failures unchanged. */

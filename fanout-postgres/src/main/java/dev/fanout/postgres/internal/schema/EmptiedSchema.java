@@ -203,7 +203,7 @@ public final class EmptiedSchema implements EmptiedSchemas {
         Problem loss = ProblemKind.DATA_LOST.problem(
                 name(),
                 "schema " + name() + " has lost " + what,
-                "Restore the database from a backup. Or rebuild the children, and run `fanout resolve data_lost "
+                "Restore the database from a backup. Only if the loss is acceptable, rebuild the handlers and run `fanout resolve data_lost "
                         + RemedyText.argument(name()) + "`.");
         try (NamedStatement call = context.prepare(connection, "cluster/report-problem")) {
             ProblemParameters.bind(call, loss).set("valid_millis", UNTIL_RESOLVED.toMillis());

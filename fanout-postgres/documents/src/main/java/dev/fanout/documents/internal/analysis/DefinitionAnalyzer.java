@@ -514,13 +514,9 @@ public final class DefinitionAnalyzer {
                 : Optional.of(warning(
                         ProblemKind.DOCUMENT_POLICY,
                         "row-level security on " + oneLine(String.join(", ", tables)) + " can hide rows from the "
-                                + (loads
-                                        ? "loader if it reads on its own connection"
-                                        : "query or a lookup, and fanout tests only a sample of a large table"),
-                        "Check that the " + (loads ? "loader's" : "node's")
-                                + " role sees every row to publish; if not, give it BYPASSRLS or a policy USING (true)."
-                                + " Only then call allowRowSecurity(), because a hidden row then counts as deleted,"
-                                + " and its document is deleted from the stores."));
+                                + (loads ? "loader if it reads on its own connection" : "query or a lookup"),
+                        "Give the " + (loads ? "loader's" : "node's") + " role BYPASSRLS or a policy `USING (true)`."
+                                + " Only if losing hidden rows' documents is acceptable, call allowRowSecurity()."));
     }
 
     private List<String> filteredTables(List<Read> reads) throws SQLException {
@@ -548,12 +544,11 @@ public final class DefinitionAnalyzer {
                 .filter(function -> definition.unwatched.stream().noneMatch(name -> isFunction(function, name)))
                 .toList();
         if (!functions.isEmpty() && definition.usesTriggers()) {
-            warnings.add(
-                    warning(
-                            ProblemKind.DOCUMENT_FUNCTION,
-                            "the query calls " + oneLine(String.join(", ", functions))
-                                    + ", which may read tables that are not watched",
-                            "Add table(..) and columns(..) for each table that the function reads, and name the function in unwatched(..)."));
+            warnings.add(warning(
+                    ProblemKind.DOCUMENT_FUNCTION,
+                    "the query calls " + oneLine(String.join(", ", functions))
+                            + ", which may read tables that are not watched",
+                    "Add table(..) and columns(..) for each table that it reads, and name it in unwatched(..)."));
         }
         return warnings;
     }
@@ -563,17 +558,13 @@ public final class DefinitionAnalyzer {
         StringJoiner causes = new StringJoiner("; ");
         StringJoiner remedies = new StringJoiner(" ");
         if (!doubtfulClauses.isEmpty()) {
-            causes.add("a subquery uses " + String.join(", and ", doubtfulClauses)
-                    + ", so a document may depend on the rows of other documents");
-            remedies.add("Correlate the subquery with the document's row, or check that the lookups of its tables"
-                    + " select every document that a change can affect.");
+            causes.add("a subquery uses " + String.join(", and ", doubtfulClauses) + ", so documents can be stale");
+            remedies.add("Correlate the subquery with the document's row.");
         }
         if (!trees.isEmpty()) {
-            causes.add(
-                    "the query reads " + oneLine(String.join(", ", trees)) + " recursively, but the declared lookup is"
-                            + " not recursive, so the documents of a changed row's descendants can become stale");
-            remedies.add("Walk the tree in the lookup with WITH RECURSIVE, or name the table in refreshAllOn(..)."
-                    + " If the lookup finds the descendants in another way, add the comment /* recursive */ to it.");
+            causes.add("the query reads " + oneLine(String.join(", ", trees))
+                    + " recursively, but the declared lookup is not recursive");
+            remedies.add("Use `WITH RECURSIVE` in the lookup, so that descendants stay current.");
         }
         return causes.length() == 0
                 ? Optional.empty()
@@ -588,15 +579,12 @@ public final class DefinitionAnalyzer {
         return warning(
                 ProblemKind.DOCUMENT_VERSION,
                 "the server runs PostgreSQL " + version + ", and this release knows versions up to "
-                        + TreeFormat.NEWEST_VERSION
-                        + ". An unchanged definition keeps its stored lookups, and a changed one"
-                        + " gets lookups that may be incomplete. Only the sweep checks them"
+                        + TreeFormat.NEWEST_VERSION + ". Only the sweep checks the lookups"
                         + (definition.sweepBudget > 0 ? "" : ", and it is turned off")
                         + (refreshing.isEmpty()
                                 ? ""
-                                : ". Each change to " + oneLine(refreshing) + " refreshes all documents"),
-                "Upgrade fanout."
-                        + (refreshing.isEmpty() ? "" : " Declare those tables with table(..) or refreshAllOn(..)."));
+                                : ". Changing " + oneLine(refreshing) + " refreshes all documents"),
+                "Upgrade fanout.");
     }
 
     private Status.Problem warning(ProblemKind kind, String cause, String remedy) {

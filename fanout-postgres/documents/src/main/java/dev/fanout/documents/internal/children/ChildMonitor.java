@@ -90,17 +90,13 @@ public final class ChildMonitor {
 
     private Status.Problem warning(List<String> names) {
         List<String> shown = names.stream().limit(MAX_NAMES).toList();
+        var commands = names.stream().map(name -> "`fanout rebuild " + name + "`");
         return ProblemKind.DOCUMENT_CHILD.problem(
                 context.name(),
-                "children have not received the documents from before they, or a child upstream, were attached: "
-                        + list(names),
-                "Run "
-                        + list(names.stream()
-                                .map(name -> "`fanout rebuild " + name + "`")
-                                .toList())
-                        + ". If that is refused, as for a queue, call republish(), which sends all documents to every child again."
-                        + " To accept this, add `partialChildren(\"" + String.join("\", \"", shown)
-                        + "\")` to the definition (in Spring Boot, add " + String.join(",", shown) + " to "
+                "handlers or queues lack the documents from before they were attached: " + list(names),
+                "Run " + list(commands.toList()) + ", or for a queue call republish(). To do without them, add"
+                        + " `partialChildren(\"" + String.join("\", \"", shown) + "\")` to the definition"
+                        + " (in Spring Boot, add " + String.join(",", shown) + " to "
                         + RemedyText.property("fanout.documents", context.name()) + ".partial-children).");
     }
 }

@@ -82,18 +82,13 @@ public final class ScanCheck {
         if (!byLookups.isEmpty()) {
             causes.add("the lookup for one changed row scans " + names(byLookups));
         }
+        String cause = "Documents " + definition.name + ": " + String.join("; ", causes) + ".";
+        String first = "Run `" + oneLine(String.join("; ", indexes)) + "`. If that is not enough, reach";
+        String remedy = (indexes.isEmpty() ? "Reach" : first)
+                + " each large table by an index, and make grouped subqueries and shared CTEs LATERAL.";
         return causes.isEmpty()
                 ? Optional.empty()
-                : Optional.of(ProblemKind.DOCUMENT_SCAN.problem(
-                        definition.name,
-                        "Documents " + definition.name + ": " + String.join("; ", causes) + ".",
-                        (indexes.isEmpty()
-                                        ? "Let"
-                                        : "Run `" + oneLine(String.join("; ", indexes))
-                                                + "`. If that is not enough, let")
-                                + " the query reach each large table from the id, by equality on an indexed column or"
-                                + " expression. Replace a join to a grouped subquery or to a shared CTE with a LATERAL or"
-                                + " correlated subquery, because PostgreSQL computes those in full."));
+                : Optional.of(ProblemKind.DOCUMENT_SCAN.problem(definition.name, cause, remedy));
     }
 
     private String explain(String query, List<Object> arguments) throws SQLException {

@@ -247,10 +247,7 @@ public final class DefinitionMonitor {
     }
 
     private Status.Problem invalid(String why) {
-        return ProblemKind.DOCUMENT_DEFINITION.problem(
-                context.name(),
-                why,
-                "Correct the definition or the database. Until then the documents can miss changes.");
+        return ProblemKind.DOCUMENT_DEFINITION.problem(context.name(), why, "Correct the definition or the database.");
     }
 
     private void storeSources(Connection tx, List<TriggerScript> all) throws SQLException {

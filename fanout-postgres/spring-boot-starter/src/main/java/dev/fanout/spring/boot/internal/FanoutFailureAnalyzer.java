@@ -54,8 +54,8 @@ final class FanoutFailureAnalyzer implements FailureAnalyzer {
                                         .findFirst()
                                         .orElse(""),
                         "Declare the entity type's stream, as in fanout.streams.order.entities=order. If a migration calls"
-                                + " emit, also set fanout.migration=flyway or liquibase, which stores those streams before your migrations."
-                                + " Streams from annotations or a FanoutCustomizer are stored only after them.",
+                                + " emit, also name your migration tool in fanout.migration, which stores those streams first."
+                                + " Streams from annotations or a FanoutCustomizer are stored only after your migrations.",
                         sql);
             case InvalidConfigurationPropertyValueException invalid
             when invalid.getName().startsWith("fanout.") ->

@@ -65,7 +65,7 @@ public record HandlerChecks(
         MethodIntrospector.selectMethods(type, handlers).forEach(method -> checkPayload(bean, type, method));
         if (HibernateTenancy.isUsedBy(beans, name)
                 && beans.getBeanProvider(DeliveryContext.class).getIfAvailable() == null) {
-            warnings.add(
+            warnings.addAdvice(
                     "hibernate_tenant",
                     name,
                     bean + " is correct only if it sets the tenant itself: " + HibernateTenancy.NO_TENANT,

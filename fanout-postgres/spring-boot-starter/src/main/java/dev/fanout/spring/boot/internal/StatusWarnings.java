@@ -54,7 +54,7 @@ public final class StatusWarnings implements DisposableBean {
      * @param cause what can go wrong
      * @param remedy what ends the warning
      */
-    public void add(String kind, String subject, String cause, String remedy) {
+    public void addAdvice(String kind, String subject, String cause, String remedy) {
         String shortened = subject.substring(0, Math.min(subject.length(), MAX_SUBJECT));
         add(new Problem(kind, shortened, Severity.WARNING, cause, remedy), () -> true);
     }

@@ -6,9 +6,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.fanout.Append;
 import dev.fanout.ChildSpec;
 import dev.fanout.ConsumerSpec;
+import dev.fanout.Event;
 import dev.fanout.Fanout;
 import dev.fanout.InstanceSpec;
 import dev.fanout.Outcome;
+import dev.fanout.Projection;
 import dev.fanout.postgres.tests.kit.Warnings;
 import dev.fanout.testkit.memory.MemoryDatabase;
 import dev.fanout.testkit.memory.MemoryTransaction;
@@ -48,6 +50,45 @@ class FailureLogTest {
                     .asString()
                     .contains("queue=sales", "order/7", "no address");
             assertThat(log.ofAnyLevel()).contains("at " + getClass().getName()).doesNotContain("secret");
+        }
+    }
+
+    @Test
+    void no_warning_or_problem_shows_a_generated_id_outside_a_command() {
+        String id = "fanout-unordered-0d6671bb-6934-4bc4-9a11-3c8490d3ee24";
+        try (Warnings log = new Warnings()) {
+            var node = start(child -> child.projection(_ -> Outcome.failed(new NullPointerException("a bug"))));
+            append(node, id);
+
+            assertThat(log.ofAnyLevel())
+                    .contains("entity=unordered event 0d6671bb")
+                    .doesNotContain("/" + id);
+            assertThat(node.inspect().problems(node.status())).anySatisfy(problem -> {
+                assertThat(problem.summary())
+                        .contains("unordered event 0d6671bb")
+                        .doesNotContain(id);
+                assertThat(problem.remedy()).contains("order " + id);
+            });
+        }
+    }
+
+    @Test
+    void the_cleanup_after_a_rebuild_says_that_nothing_is_lost() {
+        try (Warnings log = new Warnings()) {
+            var node = start(child -> child.projection(new Projection() {
+                @Override
+                public Outcome apply(Event event) {
+                    return Outcome.applied();
+                }
+
+                @Override
+                public void reset() {}
+            }));
+            append(node, "7");
+            node.rebuilds().start("sales");
+            time.pass(Duration.ofMinutes(15));
+
+            assertThat(log.ofAnyLevel()).contains("done (in place)", "cleaned up rows=", "lose nothing");
         }
     }
 

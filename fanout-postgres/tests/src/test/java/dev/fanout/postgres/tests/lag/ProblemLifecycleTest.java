@@ -65,7 +65,7 @@ class ProblemLifecycleTest {
         assertThat(logAfter(() -> node.resolve("wrong", "search")))
                 .singleElement()
                 .asString()
-                .contains("ERROR", "problem ended");
+                .contains("INFO", "problem ended");
     }
 
     @Test

@@ -58,13 +58,13 @@ record HibernateCacheDetector(StatusWarnings warnings) implements PostLoadEventL
     private void report() {
         String documents = LoaderCall.current();
         if (documents != null) {
-            warnings.add(
+            warnings.addAdvice(
                     "hibernate_cache",
                     documents,
-                    "the loader of documents " + documents + " reads Hibernate's second-level cache, which misses"
-                            + " changes by SQL, so documents can be stale and audits accept them",
-                    "Set CacheRetrieveMode.BYPASS on sessions that you open and on queries that have their own cache"
-                            + " mode, and find natural ids with a query. Then raise the documents' revision");
+                    "the loader of documents " + documents
+                            + " reads Hibernate's second-level cache, so documents can be stale",
+                    "Set CacheRetrieveMode.BYPASS on your own sessions and queries, and find natural ids with a query."
+                            + " Then raise the documents' revision");
         }
     }
 }

@@ -104,18 +104,16 @@ final class BeanErasures {
         String rebuild = "`fanout rebuild " + child;
         String then = hasTables
                 ? "run " + rebuild + " --accept-fewer-rows`, or under row security " + rebuild + " --in-place`"
-                : isReadModel ? "run " + rebuild + "`" : "delete the data of the entities erased so far";
+                : isReadModel ? "run " + rebuild + "`" : "delete the data erased so far";
         if (methods.handles(type)) {
-            return "Add an Event parameter to that method, or a List<Event> if it takes a list, unless it has one."
-                    + " Delete the entity's data if event.erased(). The payload is then null. Then " + then;
+            return "Add an Event parameter (List<Event> for lists), and delete the data if event.erased(). Then "
+                    + then;
         }
         String annotation = methods.uses(FanoutConsumer.class) ? "@FanoutConsumer" : "@FanoutHandler";
         return (methods.uses(OnEvent.class)
                         ? "Give the bean an @OnEvent(\"" + type + "\") method"
                         : "Give the bean a " + annotation + "(\"" + child.split("/", 2)[0]
-                                + "\") method for a @FanoutEvent of that type"
-                                + " (with only the id and the tenant, and the same @Transactional as its other methods)")
-                + " that deletes the entity's data, unless it has one. Then " + then
-                + ". If the bean stores nothing, leave the method empty";
+                                + "\") method for that type (only the id, same @Transactional)")
+                + " that deletes the data, unless it has one. Then " + then;
     }
 }

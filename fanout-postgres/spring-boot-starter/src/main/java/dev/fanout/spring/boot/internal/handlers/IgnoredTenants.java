@@ -5,8 +5,7 @@ import dev.fanout.Event;
 import dev.fanout.Fanout;
 import dev.fanout.FanoutListener;
 import dev.fanout.InstanceSpec;
-import dev.fanout.Status.Problem;
-import dev.fanout.Status.Severity;
+import dev.fanout.internal.problem.ProblemKind;
 import dev.fanout.spring.boot.internal.handlers.ConsumerDefinition.Tenants;
 import java.time.Duration;
 import java.util.List;
@@ -20,8 +19,6 @@ import org.jspecify.annotations.Nullable;
  */
 final class IgnoredTenants implements FanoutListener {
 
-    private static final String KIND = "ignored_tenant";
-    private static final Duration UNTIL_RESOLVED = Duration.ofDays(36_500);
     private static final Duration REPORT_INTERVAL = Duration.ofMinutes(1);
 
     private final List<ConsumerDefinition> consumers;
@@ -40,7 +37,7 @@ final class IgnoredTenants implements FanoutListener {
     static void resolveIfFixed(Fanout<?> engine, ConsumerDefinition consumer) {
         InstanceSpec instance = consumer.instance();
         if (instance != null && consumer.tenants() != Tenants.UNSPECIFIED) {
-            engine.resolve(KIND, subject(consumer, instance));
+            engine.resolve(ProblemKind.IGNORED_TENANT.id(), subject(consumer, instance));
         }
     }
 
@@ -86,7 +83,7 @@ final class IgnoredTenants implements FanoutListener {
                 + event.type() + "' of tenant '" + event.entity().tenant() + "'";
         String remedy =
                 "Give the bean a queue of its own and set stream, or set tenant = \"default\" to ignore other tenants";
-        engine.report(new Problem(KIND, subject, Severity.ERROR, cause, remedy), UNTIL_RESOLVED);
+        engine.report(ProblemKind.IGNORED_TENANT.problem(subject, cause, remedy), ProblemKind.UNTIL_RESOLVED);
         reportedAt.put(subject, now);
     }
 

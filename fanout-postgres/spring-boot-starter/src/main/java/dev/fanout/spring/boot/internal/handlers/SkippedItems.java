@@ -3,8 +3,7 @@ package dev.fanout.spring.boot.internal.handlers;
 
 import dev.fanout.Event;
 import dev.fanout.Fanout;
-import dev.fanout.Status.Problem;
-import dev.fanout.Status.Severity;
+import dev.fanout.internal.problem.ProblemKind;
 import dev.fanout.internal.store.RemedyTemplate;
 import java.time.Duration;
 import java.util.Set;
@@ -17,11 +16,7 @@ import java.util.TreeSet;
 final class SkippedItems {
 
     private static final int MAX_REPORTED_TYPES = 20;
-    private static final Duration UNTIL_RESOLVED = Duration.ofDays(36_500);
     private static final Duration REPORT_INTERVAL = Duration.ofMinutes(1);
-    private static final String REMEDY =
-            "If the items were needed, add the method and enqueue their events again. Otherwise"
-                    + " narrow the instances' filters, or add an empty @OnEvent method for these types";
 
     private final Fanout<?> fanout;
     private final DeclaredBean bean;
@@ -47,14 +42,9 @@ final class SkippedItems {
             all.add(event.type());
         }
         String cause = bean + " skipped items of the types " + all + ", because it has no method for them";
-        fanout.report(
-                new Problem(
-                        "items_skipped",
-                        queue,
-                        Severity.ERROR,
-                        cause,
-                        REMEDY + ". Then run `fanout resolve items_skipped " + RemedyTemplate.CHILD + "`."),
-                UNTIL_RESOLVED);
+        String remedy = "Add the method and enqueue their events again, or narrow the instances' filters."
+                + " Then run `fanout resolve items_skipped " + RemedyTemplate.CHILD + "`.";
+        fanout.report(ProblemKind.ITEMS_SKIPPED.problem(queue, cause, remedy), ProblemKind.UNTIL_RESOLVED);
         types = all;
         reportedAt = now;
     }

@@ -92,9 +92,8 @@ final class UnusedStreams {
                 "the properties under " + prefix(name) + " have no effect, because no entity type is routed to stream '"
                         + name + "', and no handler reads it",
                 Inclusions.isOwn(name)
-                        ? "They apply once the handler of that name needs several streams. Remove them unless a release will do that."
-                        : remedy + prefix(name)
-                                + ".entities. Ignore this if your appends name the stream with publish(..)."));
+                        ? "Remove them, unless the handler of that name will read several streams."
+                        : remedy + prefix(name) + ".entities, unless appends use publish(..)."));
     }
 
     private static boolean isUsed(Inspector.Stream stream, Inspector.Topology topology) {

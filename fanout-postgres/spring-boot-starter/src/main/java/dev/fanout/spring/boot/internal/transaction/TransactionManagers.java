@@ -104,12 +104,11 @@ public final class TransactionManagers {
             throw new StartRefusedException(subject() + " cannot run: " + cause + ". " + remedy);
         }
         beans.getBeanProvider(StatusWarnings.class)
-                .ifAvailable(warnings -> projections.forEach(name -> warnings.add(
+                .ifAvailable(warnings -> projections.forEach(name -> warnings.addAdvice(
                         "hibernate_tenant",
                         name,
-                        "the transactional projection '" + name
-                                + "' is correct only if it does not rely on Hibernate's tenant: " + cause,
-                        remedy)));
+                        "the transactional projection '" + name + "' is wrong if it relies on Hibernate's tenant",
+                        "Define a DeliveryContext bean that sets the tenant, or whose appliesTo excludes it")));
     }
 
     private String subject() {

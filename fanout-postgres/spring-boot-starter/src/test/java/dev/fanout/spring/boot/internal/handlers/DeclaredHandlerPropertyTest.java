@@ -254,7 +254,7 @@ class DeclaredHandlerPropertyTest {
             declaring.stream()
                     .limit(1)
                     .forEach(service -> service.fanout().children().attach(problem.subject()));
-        } else if (problem.remedy().startsWith("Restart the process")) {
+        } else if (problem.remedy().contains("Restart the process")) {
             for (Service service : declaring) {
                 List<Class<?>> release = service.handlers().stream()
                         .<Class<?>>map(Object::getClass)

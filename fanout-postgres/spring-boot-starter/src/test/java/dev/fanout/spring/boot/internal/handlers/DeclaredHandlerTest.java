@@ -210,7 +210,7 @@ class DeclaredHandlerTest {
         awaitProblems(first, "filter_rollout");
         assertThat(first.problems().get(0).cause()).contains("a second service");
         assertThat(first.problems().get(0).remedy())
-                .contains("accepts the missed events")
+                .contains("Only if losing the missed events is acceptable")
                 .doesNotContain("rebuild");
     }
 

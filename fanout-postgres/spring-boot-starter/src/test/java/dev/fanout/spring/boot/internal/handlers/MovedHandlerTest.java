@@ -357,7 +357,7 @@ class MovedHandlerTest {
         eventually()
                 .untilAsserted(() -> assertThat(shop.problems())
                         .extracting(Problem::remedy)
-                        .containsExactly("Set the window in fanout.streams.customer.history."));
+                        .containsExactly("No delivery is lost. Set the window in fanout.streams.customer.history."));
     }
 
     @ParameterizedTest
@@ -403,7 +403,8 @@ class MovedHandlerTest {
         publish(old, new Order("o1"));
         eventually()
                 .untilAsserted(() -> assertThat(old.problems())
-                        .anyMatch(problem -> problem.remedy().startsWith("They apply once the handler")));
+                        .anyMatch(problem -> problem.remedy()
+                                .contains("unless the handler of that name will read several streams")));
 
         Service shop = services.start("shop", List.of(OfOrders.class, OfCustomers.class), properties);
         services.stop(old);
