@@ -30,10 +30,6 @@ record ChildStatus(Attachment attachment, List<Status.Child> partitions, Optiona
         return attachment.child();
     }
 
-    String noun() {
-        return attachment.isQueue() ? "queue" : "handler";
-    }
-
     boolean isStuck() {
         return lag().state() == State.STUCK;
     }

@@ -82,13 +82,7 @@ final class DeliveryProblemFinder {
         if (!failing.isEmpty()) {
             return child.attachment().isCopy() ? Optional.empty() : Optional.of(failing(child, failing));
         }
-        // The generation that a rebuild fills starts behind, and serves nobody yet.
-        if (child.attachment().isCopy()
-                && child.lag().state() == State.BURST
-                && recentFailure(child).isEmpty()
-                && throttlingLimit(child).isEmpty()) {
-            return Optional.empty();
-        }
+
         Optional<RateLimits.Limit> limit =
                 child.lag().state() == State.BURST ? throttlingLimit(child) : Optional.empty();
         if (limit.isPresent()) {
@@ -100,7 +94,9 @@ final class DeliveryProblemFinder {
                     "No action is needed while the lag is acceptable. To double the limit, run `"
                             + ProblemText.raiseCommand(limit.get()) + "`."));
         }
-        return switch (child.lag().state()) {
+        // The generation that a rebuild fills starts behind, and serves nobody yet.
+        boolean isFilling = child.attachment().isCopy() && recentFailure(child).isEmpty();
+        return switch (isFilling && !child.isStuck() ? State.OK : child.lag().state()) {
             case OK -> Optional.empty();
             case BURST ->
                 Optional.of(lagging(
@@ -172,13 +168,9 @@ final class DeliveryProblemFinder {
                         + "give it up with `" + ProblemText.discardCommand(child.name(), event) + "`.";
             }
         }
+        boolean isError = child.isStuck() || (event != null && event.needsOperator());
         return (kind == Kind.HANDLER ? ProblemKind.HANDLER_FAILING : ProblemKind.STORE_DOWN)
-                .problem(
-                        child.isStuck() || (event != null && event.needsOperator()),
-                        child.name(),
-                        summary,
-                        cause,
-                        remedy);
+                .problem(isError, child.name(), summary, cause, remedy);
     }
 
     private static String meanwhile(ChildStatus child, @Nullable FailedEvent event) {
@@ -186,7 +178,7 @@ final class DeliveryProblemFinder {
             return "fanout retries, and the strict order holds later events.";
         }
         return event == null || !event.holds()
-                ? "fanout retries, and may park the event."
+                ? "fanout retries" + (child.attachment().isQueue() ? "." : ", and may park the event.")
                 : "It joins entities, so "
                         + (event.entity().tenant().equals(EntityRef.DEFAULT_TENANT) ? "all" : "that tenant's")
                         + " later events wait.";
@@ -194,20 +186,14 @@ final class DeliveryProblemFinder {
 
     /** In a partial outage the cursor advances between the failures, so none of them is current. */
     private Problem lagging(ChildStatus child, ProblemKind kind, String condition, String remedy) {
-        if (isIsolated(child)) {
-            return child.delayed(
-                    kind,
-                    "is " + kind.id(),
-                    "its owners keep dying at the same place, so its events run one at a time"
-                            + recentFailure(child).map(text -> "; " + text).orElse(""),
-                    FIND_CRASH);
-        }
         Optional<String> failure = recentFailure(child);
-        return child.delayed(
-                kind,
-                "is " + kind.id(),
-                failure.orElse("no delivery is failing") + "; " + suspect(child, condition),
-                failure.isPresent() ? FIX_FAILURES + remedy : remedy);
+        if (isIsolated(child)) {
+            String cause = "its owners keep dying at the same place, so its events run one at a time"
+                    + failure.map(text -> "; " + text).orElse("");
+            return child.delayed(kind, "is " + kind.id(), cause, FIND_CRASH);
+        }
+        String cause = failure.orElse("no delivery is failing") + "; " + suspect(child, condition);
+        return child.delayed(kind, "is " + kind.id(), cause, failure.isPresent() ? FIX_FAILURES + remedy : remedy);
     }
 
     private boolean isIsolated(ChildStatus child) {
@@ -242,7 +228,7 @@ final class DeliveryProblemFinder {
                 DefaultInspector.owners(child.name(), survey.layout(), DefaultInspector.leaseOwners(survey))
                         .values());
         return owners.isEmpty()
-                ? "no node has taken the " + child.noun() + ", so its nodes may be dead or frozen"
+                ? "no node has taken it, so its nodes may be dead or frozen"
                 : "node " + String.join(", ", owners) + " " + condition;
     }
 
@@ -265,7 +251,7 @@ final class DeliveryProblemFinder {
                                                 .flatMap(found -> throttlingLimit(child))
                                                 .map(limit -> "Double the limit with `"
                                                         + ProblemText.raiseCommand(limit) + "`")
-                                                .orElse("Let the " + child.noun() + " catch up"))
+                                                .orElse("Let it catch up"))
                                 + ", or deploy it without dropBehind."));
     }
 }

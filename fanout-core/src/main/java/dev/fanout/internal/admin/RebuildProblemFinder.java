@@ -149,7 +149,7 @@ final class RebuildProblemFinder {
             Rebuild last = latest.orElseThrow();
             String reached = String.format(Locale.ROOT, "%,d of %s", last.examined(), count(last.total(), "event"));
             // Without any progress, the reset may not have run.
-            cause = (lost > 0 ? cause + ", and " : "") + "its rebuild was cancelled after " + reached
+            cause = (lost > 0 ? cause + "; " : "") + "its rebuild was cancelled after " + reached
                     + (last.examined() > 0
                             ? ", so the handler's data is incomplete"
                             : ": the handler's data may be empty, lack parked events, or hold recent events twice");
@@ -160,7 +160,7 @@ final class RebuildProblemFinder {
         String remedy = child.attachment().isProjection()
                         && live.stream().noneMatch(node -> Announcements.lacksReset(node, name))
                 ? "Run `fanout rebuild " + name + "`." + accept + " instead."
-                : "It has no reset(), so check its effects." + accept + " or " + resolve + " --all`.";
+                : "It has no reset(): check its effects." + accept + " or " + resolve + " --all`.";
         if (unconfirmed == null) {
             unconfirmed = store.promotions().map(Promotions::unconfirmed).orElse(List.of());
         }

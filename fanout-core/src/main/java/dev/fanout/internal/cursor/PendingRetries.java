@@ -98,7 +98,8 @@ final class PendingRetries {
         boolean isDown = !policy.isPermanent(failure) && tracker.health().failed(record.entityNo()) > poison;
         if (reporter.graceLeft().isZero() && isDown && !Boolean.TRUE.equals(outageReported)) {
             // MUST match read-problems.sql, which hides the report. The status shows a current failure instead.
-            var outage = ProblemKind.STORE_DOWN.problem(child, "every call fails", "Fix the cause.");
+            var outage =
+                    ProblemKind.STORE_DOWN.problem(child, child + " is failing", "every call fails", "Fix the cause.");
             partition.storage().lag().report(outage, ProblemKind.UNTIL_RESOLVED);
             outageReported = true;
         }

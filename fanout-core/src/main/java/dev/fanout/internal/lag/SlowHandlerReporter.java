@@ -170,12 +170,7 @@ public final class SlowHandlerReporter {
                             + poolAdvice(source, source.concurrency() * backlogs.size()) + ".";
         }
         // The busiest partition decides, because events are not spread evenly.
-        double needed = Collections.max(backlogs);
-        return advice(
-                needed,
-                source.concurrency(),
-                256,
-                poolAdvice(source, target(needed, source.concurrency(), 256) * backlogs.size()));
+        return advice(source, Collections.max(backlogs), backlogs.size());
     }
 
     /** By default, transactional calls share half of the pool, and a child leaves one of those connections to the others. */
@@ -194,11 +189,7 @@ public final class SlowHandlerReporter {
                         period,
                         hasIdleThreads(source, period)
                                 ? "If all threads are busy, raise the concurrency. Otherwise few entities have most items, or inFlight is below all consumers' total concurrency."
-                                : advice(
-                                        period.needed(queue.items(), queue.age()),
-                                        source.concurrency(),
-                                        1000,
-                                        ", and an inFlight for all consumers")));
+                                : advice(source, period.needed(queue.items(), queue.age()), 1)));
     }
 
     private static long running(Source source, Sample period) {
@@ -230,12 +221,11 @@ public final class SlowHandlerReporter {
         return most > 3 && 2 * backlog.size() <= most * source.concurrency();
     }
 
-    private static int target(double needed, int current, int most) {
-        return (int) Math.min(most, needed > current ? Math.ceil(needed) : 2 * current);
-    }
-
-    private static String advice(double needed, int current, int most, String also) {
-        int target = target(needed, current, most);
+    private static String advice(Source source, double needed, int partitions) {
+        boolean isConsumer = source.kind() == Kind.CONSUMER;
+        int most = isConsumer ? 1000 : 256;
+        int target = (int) Math.min(most, needed > source.concurrency() ? Math.ceil(needed) : 2 * source.concurrency());
+        String also = isConsumer ? ", and an inFlight for all consumers" : poolAdvice(source, target * partitions);
         return needed > most
                 ? "Make the handler faster: even concurrency(" + most + ") would not keep up."
                 : "To catch up, use concurrency(" + target + ") (in Spring, `concurrency = \"" + target + "\"`)" + also

@@ -17,10 +17,6 @@ public final class RebuildProblems {
     /** Starts the cause of a blocked switch that cannot be forced. */
     public static final String WRONG_GENERATION = StoredCauses.WRONG_GENERATION;
 
-    /** The damage of cancelling a rebuild in place, even before its reset: the start has discarded the child's progress. */
-    public static final String AFTER_CANCEL = "until another rebuild ends, the store lacks any events that were parked,"
-            + " and may hold recent events twice";
-
     /** Why an attempt to switch a handler's tables was rolled back. The names are stored. */
     public enum Blocker {
         FAILURE,

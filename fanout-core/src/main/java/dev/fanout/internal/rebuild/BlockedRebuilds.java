@@ -6,7 +6,6 @@ import dev.fanout.internal.problem.IncompleteRebuilds;
 import dev.fanout.internal.problem.RefusalReason;
 import dev.fanout.internal.problem.RemedyText;
 import dev.fanout.internal.store.FailureFacts;
-import dev.fanout.internal.store.FailureFacts.FailedEvent;
 import dev.fanout.internal.store.Layout;
 import dev.fanout.internal.store.Layout.Attachment;
 import dev.fanout.internal.store.RemedyTemplate;
@@ -28,7 +27,9 @@ public final class BlockedRebuilds {
                 .findFirst()
                 .map(event -> new StartRefusedException("handler '" + child + "' cannot replay the history yet: it must"
                         + " first pass " + event.entity() + " version " + event.version() + " (" + event.type()
-                        + "), which fails; " + remedy(child, event)))
+                        + "), which fails; give the event up with `"
+                        + RemedyText.discardCommand(child, event.entity(), event.version())
+                        + "`, and run `fanout rebuild " + child + "`, which replays it"))
                 .orElse(refusal);
     }
 
@@ -38,11 +39,5 @@ public final class BlockedRebuilds {
         return layout.sources().containsKey(child.stream())
                 && store.lag().read().problems().stream()
                         .anyMatch(problem -> problem.remedy().equals(rebuild));
-    }
-
-    /** Returns the steps, as a clause without a full stop. */
-    public static String remedy(String child, FailedEvent event) {
-        return "give the event up with `" + RemedyText.discardCommand(child, event.entity(), event.version())
-                + "`, and run `fanout rebuild " + child + "`, which replays it";
     }
 }
