@@ -225,7 +225,9 @@ public final class SlowHandlerReporter {
         boolean isConsumer = source.kind() == Kind.CONSUMER;
         int most = isConsumer ? 1000 : 256;
         int target = (int) Math.min(most, needed > source.concurrency() ? Math.ceil(needed) : 2 * source.concurrency());
-        String also = isConsumer ? ", and an inFlight for all consumers" : poolAdvice(source, target * partitions);
+        String also = isConsumer
+                ? ", and set inFlight to concurrency times replicas"
+                : poolAdvice(source, target * partitions);
         return needed > most
                 ? "Make the handler faster: even concurrency(" + most + ") would not keep up."
                 : "To catch up, use concurrency(" + target + ") (in Spring, `concurrency = \"" + target + "\"`)" + also

@@ -62,7 +62,7 @@ class FollowedAdviceTest {
         replicas.forEach(replica ->
                 replica.queue("mail").consume(ConsumerSpec.of(item -> handle()).concurrency(4)));
         arrive(90);
-        assertThat(remedy()).contains("inFlight is below all consumers' total concurrency");
+        assertThat(remedy()).contains("set inFlight to concurrency times replicas");
 
         replicas.get(0).queue("mail").register(InstanceSpec.of("all").inFlight(3 * 4));
 
