@@ -30,6 +30,12 @@
       <artifactId>fanout-harness</artifactId>
       <scope>test</scope>
     </dependency>
+    <!-- PackagingTest compiles the core as a module, which optionally requires Jackson 2. -->
+    <dependency>
+      <groupId>com.fasterxml.jackson.core</groupId>
+      <artifactId>jackson-databind</artifactId>
+      <scope>test</scope>
+    </dependency>
     <dependency>
       <groupId>dev.fanout</groupId>
       <artifactId>fanout-documents</artifactId>

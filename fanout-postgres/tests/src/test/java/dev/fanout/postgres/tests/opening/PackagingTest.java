@@ -41,7 +41,8 @@ import org.postgresql.ds.PGSimpleDataSource;
 class PackagingTest {
 
     private static final String MAIN = PackagedApplication.class.getName();
-    private static final String WITHOUT_FLYWAY = "postgresql-\\d.*|HikariCP.*|jackson.*|slf4j.*|jspecify.*";
+    private static final String WITHOUT_FLYWAY =
+            "postgresql-\\d.*|HikariCP.*|jackson-(annotations|(core|databind)-3).*|slf4j.*|jspecify.*";
     private static final String RUNTIME = WITHOUT_FLYWAY + "|flyway.*|commons-(text|lang3).*";
 
     private final TestDatabase database;
@@ -152,7 +153,7 @@ class PackagingTest {
     @Test
     void an_application_module_needs_to_require_only_the_store() throws Exception {
         Path modules = folder.resolve("modules");
-        String optional = "|spring-(beans|context|core|jdbc|orm|tx).*|jakarta.persistence.*|checker-qual.*";
+        String optional = "|jackson.*|spring-(beans|context|core|jdbc|orm|tx).*|jakarta.persistence.*|checker-qual.*";
         String compilePath = modules + File.pathSeparator + joined(jars(RUNTIME + optional));
         for (String name : List.of("fanout-core", "fanout-postgres")) {
             Path source = Path.of("../..", name, "src/main");
