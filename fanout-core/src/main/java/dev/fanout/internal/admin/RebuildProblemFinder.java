@@ -152,7 +152,7 @@ final class RebuildProblemFinder {
             cause = (lost > 0 ? cause + "; " : "") + "its rebuild was cancelled after " + reached
                     + (last.examined() > 0
                             ? ", so the handler's data is incomplete"
-                            : ": the handler's data may be empty, lack parked events, or hold recent events twice");
+                            : ": its data may be empty, lack parked events, or hold some twice");
         }
         ProblemKind kind = lost > 0 ? ProblemKind.LOST_RECORDS : ProblemKind.NEEDS_REBUILD;
         String resolve = "`fanout resolve " + kind.id();

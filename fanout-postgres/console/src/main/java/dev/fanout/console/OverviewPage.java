@@ -10,7 +10,7 @@ import dev.fanout.UnknownChildException;
 import dev.fanout.internal.bridge.EngineAccess;
 import dev.fanout.internal.problem.ChildView;
 import dev.fanout.internal.problem.ProblemKind;
-import dev.fanout.internal.runtime.FailureText;
+import dev.fanout.internal.store.StoredCauses;
 import dev.fanout.internal.store.TableSize;
 import dev.fanout.internal.text.Units;
 import java.util.ArrayList;
@@ -23,6 +23,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Predicate;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -108,10 +109,11 @@ final class OverviewPage {
             var operations = EngineAccess.of(exchange.fanout().children());
             List<ParkedEntity> parked = exchange.fanout().children().parked(problem.subject(), CANDIDATES);
             boolean others = parked.size() > 1;
-            Predicate<ParkedEntity> differs = one -> !problem.cause().equals(FailureText.statusLine(one.cause()));
+            String cause = problem.cause().split(Pattern.quote(" " + StoredCauses.TRANSIENT_TAG), 2)[0];
+            Predicate<ParkedEntity> differs =
+                    one -> one.cause().lines().limit(1).noneMatch(cause::equals);
             if (parked.size() == CANDIDATES && parked.stream().allMatch(differs)) {
-                // This may read all parked entities. The stored text lacks the tag in brackets.
-                String cause = problem.cause().split(" \\[", 2)[0];
+                // This may read all parked entities.
                 var page = operations.searchParked(problem.subject(), "", "", cause, "", CANDIDATES);
                 parked = page.entities();
             }
