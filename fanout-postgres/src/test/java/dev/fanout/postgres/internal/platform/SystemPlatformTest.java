@@ -58,9 +58,11 @@ class SystemPlatformTest {
     void a_timer_that_was_called_off_does_not_run() throws Exception {
         AtomicBoolean ran = new AtomicBoolean();
         CountDownLatch later = new CountDownLatch(1);
-        Platform.Timer timer = platform.schedule(Duration.ofMillis(50), () -> ran.set(true));
+        // The first call links its classes, which can take longer than the delay below.
+        platform.schedule(Duration.ofHours(1), () -> {}).cancel();
+        Platform.Timer timer = platform.schedule(Duration.ofMillis(300), () -> ran.set(true));
         timer.cancel();
-        platform.schedule(Duration.ofMillis(60), later::countDown);
+        platform.schedule(Duration.ofMillis(310), later::countDown);
         assertThat(later.await(10, TimeUnit.SECONDS)).isTrue();
         assertThat(ran).isFalse();
     }
