@@ -62,6 +62,7 @@ public final class CursorReporter implements HangListener {
     private HandlerTimes.@Nullable Meter meter;
     private int failures;
     private boolean namedEvent;
+    private volatile boolean hanging;
     private @Nullable UUID lastFailed;
 
     /** Whether records were settled without a success since the last failure. */
@@ -234,6 +235,7 @@ public final class CursorReporter implements HangListener {
                 elapsed,
                 name(event));
         String cause = "a call was interrupted and does not return; it has run for " + elapsed;
+        hanging = true;
         store(cause, Kind.HANGING, describe(event, Duration.ZERO, true, false), Duration.ZERO);
         node.listener().hanging(child, partition, elapsed);
     }
@@ -248,6 +250,7 @@ public final class CursorReporter implements HangListener {
     /** Reports that a hanging call has returned. */
     @Override
     public void returned(Duration elapsed) {
+        hanging = false;
         LOG.warn("{} elapsed={} the call returned, and the partition resumes", label, elapsed);
     }
 
@@ -306,7 +309,7 @@ public final class CursorReporter implements HangListener {
 
     /** Stores the failed retry of a parked entity, unless that would replace a failure which holds up delivery. */
     void failedAgain(Blocked blocked, Outcome failure) {
-        if (failures == 0 || progressed) {
+        if (!hanging && (failures == 0 || progressed)) {
             store(blocked.cause(), FailurePolicy.kindOf(failure), null, ENDLESS_GRACE);
         }
     }

@@ -248,6 +248,44 @@ class UserCodeTest {
         }
     }
 
+    @Test
+    void failed_retries_of_a_parked_event_do_not_hide_a_call_that_hangs() {
+        AtomicInteger retries = new AtomicInteger();
+        table.behaves(event -> {
+            if (event.entity().id().equals("bad")) {
+                retries.incrementAndGet();
+                throw new IllegalStateException("refused");
+            }
+            if (event.entity().id().equals("hangs")) {
+                awaitDeafly(new AtomicInteger());
+            }
+            return Outcome.applied();
+        });
+        try (Yard yard = Yard.with(
+                database,
+                1,
+                Yard.HASTY.handlerTimeout(Duration.ofMillis(200)),
+                child -> child.projection(table).concurrency(4).maxAttempts(50))) {
+            yard.append("bad");
+            await().atMost(Engines.PATIENCE)
+                    .until(() -> !yard.fanout.children().parked(Engines.CHILD).isEmpty());
+            yard.append("hangs");
+            await().atMost(Engines.PATIENCE).until(() -> yard.hanging().size() >= 3);
+
+            for (int round = 0; round < 5; round++) {
+                int before = retries.get();
+                await().atMost(Engines.PATIENCE).until(() -> {
+                    yard.fanout.children().requeue(Engines.CHILD);
+                    return retries.get() > before + 1;
+                });
+                assertThat(yard.fanout.status().children().getFirst().failure())
+                        .hasValueSatisfying(
+                                failure -> assertThat(failure.cause()).contains("does not return"));
+            }
+            release.countDown();
+        }
+    }
+
     private void awaitDeafly(AtomicInteger interrupts) {
         while (release.getCount() > 0) {
             try {
