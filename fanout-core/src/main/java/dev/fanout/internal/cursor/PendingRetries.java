@@ -47,7 +47,7 @@ final class PendingRetries {
     private Map<Long, Long> pausedBy = Map.of();
 
     private @Nullable Deadline pause;
-    private @Nullable Boolean outageReported;
+    private long resolvedAt = -1;
     private int pauses;
     private long seenSettled;
     private long seenAcknowledged;
@@ -96,12 +96,12 @@ final class PendingRetries {
     void recordParkedFailure(LogRecord record, Outcome failure) {
         int poison = policy.suggestsOutage(failure) ? 1 : ChildHealth.MAX_POISON_ENTITIES;
         boolean isDown = !policy.isPermanent(failure) && tracker.health().failed(record.entityNo()) > poison;
-        if (reporter.graceLeft().isZero() && isDown && !Boolean.TRUE.equals(outageReported)) {
+        if (reporter.graceLeft().isZero() && isDown) {
             // MUST match read-problems.sql, which hides the report. The status shows a current failure instead.
             var outage =
                     ProblemKind.STORE_DOWN.problem(child, child + " is failing", "every call fails", "Fix the cause.");
             partition.storage().lag().report(outage, ProblemKind.UNTIL_RESOLVED);
-            outageReported = true;
+            resolvedAt = -1;
         }
     }
 
@@ -205,10 +205,10 @@ final class PendingRetries {
         if (succeeded && tracker.health().successes() != seenSuccesses) {
             seenSuccesses = tracker.health().successes();
             reporter.succeeded();
-            // Null at first, because an earlier owner may have reported an outage.
-            if (policy.limit().isDeclared() && !Boolean.FALSE.equals(outageReported)) {
+            // An earlier owner, or another partition that has failed since, may have reported an outage.
+            if (policy.limit().isDeclared() && tracker.health().failureSequence() != resolvedAt) {
                 partition.storage().lag().resolve(ProblemKind.STORE_DOWN.id(), child);
-                outageReported = false;
+                resolvedAt = tracker.health().failureSequence();
             }
         }
         return succeeded && tracker.size() == 0;

@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * The catalogue of problems: each kind with its severity, loss, meaning and remedy. Data that is known to be lost, wrong or
@@ -436,6 +437,7 @@ public enum ProblemKind {
     public static final Duration UNTIL_RESOLVED = Duration.ofDays(36_500);
 
     private static final String DROPS_BEHIND = "With dropBehind, expired events are lost.";
+    private static final String FALLS_BACK = "Failed events reach the fallback.";
 
     /** How a kind gets its severity. */
     private enum Rule {
@@ -487,9 +489,10 @@ public enum ProblemKind {
     }
 
     /** Starts the remedy with the sentence that says whether anything is lost. Stored reports lack that sentence. */
-    public static Problem withLoss(Problem problem, boolean dropsBehind) {
+    public static Problem withLoss(Problem problem, boolean dropsBehind, boolean hasFallback) {
         String loss = of(problem.kind()).map(kind -> kind.loss).orElse("");
-        String remedy = (dropsBehind && loss.equals(PAUSED.loss) ? DROPS_BEHIND : loss) + " " + problem.remedy();
+        String usual = hasFallback ? FALLS_BACK : loss;
+        String remedy = (dropsBehind && loss.equals(PAUSED.loss) ? DROPS_BEHIND : usual) + " " + problem.remedy();
         return loss.isEmpty()
                 ? problem
                 : new Problem(
@@ -503,9 +506,10 @@ public enum ProblemKind {
 
     /** Returns the sentence that {@link #withLoss} has added, or an empty string. */
     public static String loss(Problem problem) {
-        return of(problem.kind())
-                .map(kind -> problem.remedy().startsWith(DROPS_BEHIND) ? DROPS_BEHIND : kind.loss)
+        return of(problem.kind()).stream()
+                .flatMap(kind -> Stream.of(DROPS_BEHIND, FALLS_BACK, kind.loss))
                 .filter(problem.remedy()::startsWith)
+                .findFirst()
                 .orElse("");
     }
 

@@ -101,10 +101,11 @@ class ProblemTextsTest {
     void a_reader_that_drops_events_is_never_told_that_nothing_is_lost() {
         Problem paused = ProblemKind.PAUSED.problem("mail", "cause", "Resume it.");
 
-        assertThat(ProblemKind.withLoss(paused, false).remedy()).isEqualTo("Nothing is lost. Resume it.");
-        assertThat(ProblemKind.withLoss(paused, true).remedy())
+        assertThat(ProblemKind.withLoss(paused, false, false).remedy()).isEqualTo("Nothing is lost. Resume it.");
+        assertThat(ProblemKind.withLoss(paused, true, false).remedy())
                 .isEqualTo("With dropBehind, expired events are lost. Resume it.");
-        assertThat(ProblemKind.nextStep(ProblemKind.withLoss(paused, true))).isEqualTo("Resume it.");
+        assertThat(ProblemKind.nextStep(ProblemKind.withLoss(paused, true, false)))
+                .isEqualTo("Resume it.");
     }
 
     @Test
@@ -113,11 +114,11 @@ class ProblemTextsTest {
                 "sales", "it is wrong. Run `fanout rebuild --cancel sales`", RebuildProblems.Blocker.FAILURE);
 
         assertThat(blocked.cause() + blocked.remedy()).containsOnlyOnce("--cancel");
-        assertThat(RebuildProblems.isRetried(ProblemKind.withLoss(blocked, false)))
+        assertThat(RebuildProblems.isRetried(ProblemKind.withLoss(blocked, false, false)))
                 .isTrue();
     }
 
     private static String loss(ProblemKind kind, boolean dropsBehind) {
-        return ProblemKind.loss(ProblemKind.withLoss(kind.problem("", "", ""), dropsBehind));
+        return ProblemKind.loss(ProblemKind.withLoss(kind.problem("", "", ""), dropsBehind, false));
     }
 }

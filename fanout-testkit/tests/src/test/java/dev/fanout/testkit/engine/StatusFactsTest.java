@@ -178,12 +178,65 @@ class StatusFactsTest extends VirtualScene {
         fanout.close();
         start(limit);
         assertThat(problem("store_down").cause()).contains("refused");
+        assertThat(problem("store_down").remedy())
+                .startsWith(fallsBack ? "Failed events reach the fallback. " : "Nothing is lost. ");
         assertThat(fanout.status().problems()).isEmpty();
 
         failure = null;
         appendNew(1);
         time.pass(SECOND);
         assertThat(kinds()).doesNotContain("store_down");
+    }
+
+    @Test
+    void an_outage_that_an_operator_has_resolved_returns_with_the_next_failure() {
+        start(child -> child.maxAttempts(1).fallback((_, _) -> {}));
+        failure = new ConnectException("refused");
+        appendNew(3);
+        time.pass(MINUTE);
+        assertThat(kinds()).containsExactly("store_down");
+
+        fanout.resolve("store_down", "mail");
+        assertThat(kinds()).isEmpty();
+
+        appendNew(3);
+        time.pass(MINUTE);
+        assertThat(kinds()).containsExactly("store_down");
+    }
+
+    @Test
+    void a_success_in_another_partition_ends_an_outage() {
+        fanout = Fanout.builder(connect()).stream(
+                        "assets", stream -> stream.entities("asset").partitions(2))
+                .child(
+                        "mail",
+                        child -> child.of("assets")
+                                .projection(handler)
+                                .maxAttempts(1)
+                                .fallback((_, _) -> {}))
+                .build();
+        fanout.start();
+        time.pass(SECOND.multipliedBy(5));
+        List<String> first = new ArrayList<>();
+        List<String> second = new ArrayList<>();
+        for (int i = 0; i < 12; i++) {
+            append(fanout, "a" + i);
+            time.pass(SECOND);
+            (fanout.status().children().getFirst().head() > first.size() ? first : second).add("a" + i);
+        }
+        time.pass(MINUTE);
+
+        failure = new ConnectException("refused");
+        for (String id : first) {
+            append(fanout, id);
+            time.pass(MINUTE);
+        }
+        assertThat(kinds()).containsExactly("store_down");
+
+        failure = null;
+        append(fanout, second.getFirst());
+        time.pass(SECOND.multipliedBy(5));
+        assertThat(kinds()).isEmpty();
     }
 
     @Test
