@@ -37,7 +37,7 @@ class LatestSourceTest extends VirtualScene {
         "declared, joins(false)",
         "strict, joins(false)",
         "policyChanged, another policy",
-        "onlyReminder, has kept price.reminded"
+        "onlyReminder, and kept price.reminded"
     })
     void only_a_child_that_may_need_the_pruned_events_is_reported(String kind, String cause) {
         Fanout<MemoryTransaction> shop = shop().build();
