@@ -52,7 +52,12 @@ final class ProgressTable {
         return Optional.ofNullable(polls.get(lane));
     }
 
+    /** A record that is only filtered ahead of the cursor is no progress, or it would hide a failure from the status. */
     void advanced(Checkpoint checkpoint, Instant now) {
+        if (checkpoint.to().position() == checkpoint.from().position()
+                && checkpoint.gates().isEmpty()) {
+            return;
+        }
         undoLog.put(advances, new CursorKey(checkpoint.attachment().no(), checkpoint.partition()), now);
     }
 

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.postgres.internal.cursor;
 
+import static dev.fanout.internal.store.GateCommits.withoutConfirmed;
+
 import dev.fanout.internal.store.Cursors.Checkpoint;
 import dev.fanout.internal.store.Cursors.Counts;
 import dev.fanout.internal.store.LogRecord;
@@ -120,6 +122,7 @@ final class MultiCheckpointCall {
                         .map(record -> record.event().id().toString())
                         .orElse(null));
         addInts(parameters, "ord", IntStream.range(0, checkpoints.size()).toArray());
+        addInts(parameters, "acknowledged", checkpoint -> checkpoint.gates().size());
         addGateRanges(parameters, "raised_from", "raised_to", Checkpoint::gates);
         addGateRanges(parameters, "passed_from", "passed_to", Checkpoint::passed);
         parameters.set("wait_briefly", wait == Wait.BOUND);
@@ -136,7 +139,7 @@ final class MultiCheckpointCall {
         int count = 0;
         for (int i = 0; i < checkpoints.size(); i++) {
             first[i] = count + 1;
-            count += gatesOf.apply(checkpoints.get(i)).size();
+            count += gatesOf.apply(withoutConfirmed(checkpoints.get(i))).size();
             last[i] = count;
         }
         addInts(parameters, from, first);
@@ -150,13 +153,13 @@ final class MultiCheckpointCall {
             Function<Checkpoint, Map<Long, Long>> gatesOf)
             throws SQLException {
         int count = checkpoints.stream()
-                .mapToInt(checkpoint -> gatesOf.apply(checkpoint).size())
+                .mapToInt(one -> gatesOf.apply(withoutConfirmed(one)).size())
                 .sum();
         long[] entities = new long[count];
         long[] versions = new long[count];
         int set = 0;
         for (Checkpoint checkpoint : checkpoints) {
-            Map<Long, Long> gates = gatesOf.apply(checkpoint);
+            Map<Long, Long> gates = gatesOf.apply(withoutConfirmed(checkpoint));
             // In key order, consecutive gates share index pages.
             for (long entity :
                     gates.keySet().stream().mapToLong(Long::longValue).sorted().toArray()) {

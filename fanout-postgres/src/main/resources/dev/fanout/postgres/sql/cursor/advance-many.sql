@@ -15,6 +15,7 @@ with checkpoint as materialized (
            unnest(:lost::bigint[]) as lost, unnest(:from_step::bigint[]) as from_step, unnest(:from_position::bigint[]) as from_position,
            unnest(:last_position::bigint[]) as last_position, unnest(:last_at::bigint[]) as last_at, unnest(:last_event::text[]) as last_event,
            unnest(:ord::integer[]) as ord, unnest(:raised_from::integer[]) as raised_from, unnest(:raised_to::integer[]) as raised_to,
-           unnest(:passed_from::integer[]) as passed_from, unnest(:passed_to::integer[]) as passed_to) s
+           unnest(:passed_from::integer[]) as passed_from, unnest(:passed_to::integer[]) as passed_to,
+           unnest(:acknowledged::integer[]) as acknowledged) s
      order by s.resource collate "C"
 ), ${include:advance}

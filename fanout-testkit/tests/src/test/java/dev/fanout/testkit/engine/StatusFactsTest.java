@@ -3,10 +3,12 @@ package dev.fanout.testkit.engine;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.fanout.Append;
 import dev.fanout.ChildSpec;
 import dev.fanout.EntityRef;
 import dev.fanout.Event;
 import dev.fanout.Fanout;
+import dev.fanout.Filter;
 import dev.fanout.InstanceSpec;
 import dev.fanout.Outcome;
 import dev.fanout.Projection;
@@ -95,6 +97,25 @@ class StatusFactsTest extends VirtualScene {
 
         assertThat(kinds.subList(0, 300)).containsOnly(List.of("late"));
         assertThat(kinds.get(1_790)).contains("stuck");
+    }
+
+    @Test
+    void a_filtered_event_does_not_hide_a_failure() {
+        capacity = 0;
+        start(child -> child.filter(Filter.type("changed")));
+        appendNew(1);
+        time.pass(Duration.ofMillis(300));
+        assertThat(obstacle("a0")).contains("the handler is failing");
+
+        try (MemoryTransaction tx = database.begin()) {
+            fanout.append(tx, Append.to("asset", "other").event("viewed", null));
+            tx.commit();
+        }
+
+        for (int look = 0; look < 50; look++) {
+            time.pass(Duration.ofMillis(100));
+            assertThat(obstacle("a0")).contains("the handler is failing");
+        }
     }
 
     @Test
