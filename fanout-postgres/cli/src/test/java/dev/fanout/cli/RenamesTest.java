@@ -164,10 +164,13 @@ class RenamesTest {
         ByteArrayOutputStream log = new ByteArrayOutputStream();
         System.setErr(new PrintStream(log, true, StandardCharsets.UTF_8));
         try {
-            start(
-                    process().stream("all", s -> s.including("orders")),
-                    "view",
-                    c -> c.of("all").fromHistory());
+            start(process().stream("all", s -> s.including("orders"))
+                    .child(
+                            "view",
+                            c -> c.of("all").fromHistory().projection(event -> {
+                                received.add(event.entity().id());
+                                return Outcome.applied();
+                            })));
             append(old, "placed", "2");
             eventually(() -> received.containsAll(List.of("1", "2")));
             awaitSurveys();

@@ -52,6 +52,7 @@ class UpgradeOwnersTest {
                 select oid::regprocedure::text, proowner from pg_proc where pronamespace = 'fanout'::regnamespace) o
              where owner <> (select relowner from pg_class where oid = 'fanout.outbox'::regclass)
                and name <> 'fanout.expire_sequence_check()' -- V46 drops it
+               and name not like 'fanout.claim_instance%,text,interval)' -- V79 drops these two signatures
              order by 1""";
 
     private static final String VERSION = "select count(*) from fanout.flyway_schema_history";
