@@ -225,6 +225,9 @@ select b.child, n.tenant, n.type, n.id, e.version, b.why, b.since
  where coalesce((select g.version from ${schema}.gate g
                   where g.attachment = b.attachment and g.entity_no = e.entity_no
                   order by g.version desc limit 1), 0) < e.version
+   -- an event can be parked ahead of the cursor, and must not be listed twice
+   and (b.why = 'parked' or (select true from ${schema}.parked_event k
+                              where k.attachment = b.attachment and k.entity_no = e.entity_no and k.version = e.version limit 1) is null)
 union all
 select a.child, null, null, null, null, 'rebuilding', f.began_at
   from (select distinct k.attachment, k.began_at from ${schema}.filling k) f

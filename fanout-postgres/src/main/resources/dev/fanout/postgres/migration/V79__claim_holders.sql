@@ -40,3 +40,6 @@ ${grant:execute on claim_instances like hold_items}
 -- The problems' texts change, and the columns stay.
 ${define:document_problems}
 ${define:document_orphans}
+
+-- Lists an event that is parked ahead of the cursor once.
+${define:divergence}

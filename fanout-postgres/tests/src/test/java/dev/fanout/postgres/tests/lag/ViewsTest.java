@@ -151,6 +151,26 @@ class ViewsTest {
     }
 
     @Test
+    void an_event_that_is_parked_ahead_of_the_cursor_is_listed_once() {
+        append("a");
+        append("a");
+        fanout.children().pause("search");
+        fanout.start();
+        await().atMost(Engines.PATIENCE).until(() -> fanout.status().waiting() == 0);
+
+        database.execute("""
+                insert into %1$s.parked_event (attachment, partition, entity_no, version, position, committed_at, replayed)
+                select a.no, l.partition, e.entity_no, e.version, l.position, l.committed_at, false
+                  from %1$s.attachment a
+                  join %1$s.log l on l.stream = a.stream
+                  join %1$s.event e on e.seq = l.event_seq
+                 where a.child = 'search' and e.version = 2
+                """.formatted(watched.schema));
+
+        assertThat(lacking("search")).containsExactly("a 1 pending", "a 2 parked");
+    }
+
+    @Test
     void the_very_events_that_a_child_lacks_are_named_with_the_reason() {
         append("a");
         append("a");
