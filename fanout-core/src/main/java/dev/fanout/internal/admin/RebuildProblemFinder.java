@@ -151,7 +151,7 @@ final class RebuildProblemFinder {
             // Without any progress, the reset may not have run.
             cause = (lost > 0 ? cause + "; " : "") + "its rebuild was cancelled after " + reached
                     + (last.examined() > 0
-                            ? ", so the handler's data is incomplete"
+                            ? ProblemKind.LEFT_INCOMPLETE
                             : ": its data may be empty, lack parked events, or hold some twice");
         }
         ProblemKind kind = lost > 0 ? ProblemKind.LOST_RECORDS : ProblemKind.NEEDS_REBUILD;

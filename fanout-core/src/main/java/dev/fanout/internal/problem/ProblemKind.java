@@ -5,7 +5,6 @@ import dev.fanout.Status.Problem;
 import dev.fanout.Status.Severity;
 import java.time.Duration;
 import java.util.Arrays;
-import java.util.EnumSet;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
@@ -52,7 +51,7 @@ public enum ProblemKind {
             Deliveries fail. The store may be down, or the handler may fail for a single event. The cause is
             the root exception; `starved:` means that a queue's handler fails for every item. While other events of
             the partition keep succeeding, the status shows `late` or `parked_events` instead, unless a call hangs or the event
-            [holds its tenant](guarantees.md#when-an-earlier-event-fails).
+            [holds its tenant](guarantees.md#when-an-earlier-event-fails). With `maxAttempts`, the problem stays until a call succeeds or you resolve it.
             Remedy: Fix the cause. fanout retries, and may park an event that keeps failing. If the event needs earlier events that
             the handler lacks, rebuild it; a refusal says which event to give up first."""),
     HANDLER_FAILING(Rule.VARIES, "Nothing is lost.", """
@@ -92,11 +91,11 @@ public enum ProblemKind {
             attempt. A lock timeout, lost connection or shutdown in the delivery's transaction counts only after `undecidedFor`.
             Remedy: Run `fanout parked list`, fix the cause, and [requeue or
             discard](recovery.md#requeue-or-discard-parked-events)."""),
-    ORDER_NOT_STRICT(Rule.WARNING, "Nothing is lost, but data may be wrong.", """
+    ORDER_NOT_STRICT(Rule.WARNING, "Nothing is lost; data may be wrong.", """
             Events can pass each other despite a [strict order](guarantees.md#keep-a-strict-order), because a stream was
             repartitioned, or an entity was parked without the option.
             Remedy: Return to one partition, or requeue the parked events. Then rebuild the handler."""),
-    ORDER_BROKEN(Rule.WARNING, "Nothing is lost, but data may be wrong.", """
+    ORDER_BROKEN(Rule.WARNING, "Nothing is lost; data may be wrong.", """
             A read model that joins entities may be wrong, because an event [passed one of another entity
             type](guarantees.md#when-an-earlier-event-fails), or a repartition gave up a strict order. The cause names the
             first such event. The subject is `CHILD`, or `CHILD@N` for a later generation.
@@ -175,7 +174,7 @@ public enum ProblemKind {
     STORE_UNCHECKED(Rule.WARNING, "No loss is known.", """
             `storeId()` fails, so fanout cannot tell whether the store was emptied.
             Remedy: Check the connection to the store, and the account's permissions."""),
-    REBUILDING(Rule.WARNING, "No event is lost, but its data is incomplete.", """
+    REBUILDING(Rule.WARNING, "No event is lost; its data is incomplete.", """
             The store is incomplete until its rebuild ends.
             Remedy: Wait with `fanout rebuild --follow CHILD`."""),
     BACKFILL_WAITING(Rule.WARNING, "The events wait in the history.", """
@@ -436,7 +435,12 @@ public enum ProblemKind {
     /** The validity of a report that only a repair or an operator ends. */
     public static final Duration UNTIL_RESOLVED = Duration.ofDays(36_500);
 
-    private static final String DROPS_BEHIND = "With dropBehind, expired events are lost.";
+    /** Ends the cause of {@link #NEEDS_REBUILD} if a rebuild was cancelled after its reset. */
+    public static final String LEFT_INCOMPLETE = ", so the handler's data is incomplete";
+
+    private static final String CANCELLED = "Its data is incomplete, but the cancel lost no stored event.";
+    private static final String NO_LOSS = "^(Nothing|No event) is lost";
+    private static final String DROPS_BEHIND = "With dropBehind, expired events are lost";
     private static final String FALLS_BACK = "Failed events reach the fallback.";
 
     /** How a kind gets its severity. */
@@ -458,8 +462,8 @@ public enum ProblemKind {
             Arrays.stream(values()).collect(Collectors.toUnmodifiableMap(ProblemKind::id, kind -> kind));
 
     /** Only the inspector finds these. A report with such a name is the application's own, and keeps its severity. */
-    private static final Set<ProblemKind> NEVER_REPORTED =
-            EnumSet.of(RELAY_STUCK, STUCK, NEEDS_REBUILD, DEAD_QUEUE_ITEMS, QUEUE_FILTER_FAILING);
+    public static final Set<ProblemKind> NEVER_REPORTED =
+            Set.of(RELAY_STUCK, STUCK, NEEDS_REBUILD, DEAD_QUEUE_ITEMS, QUEUE_FILTER_FAILING);
 
     /** The kinds that a search sink reports for its serving index. A rebuild ends them. */
     public static final Set<ProblemKind> OF_INDEX = Set.of(MAPPING_CHANGED, METADATA_SEARCHED, KEYWORDS_SEARCHED);
@@ -491,8 +495,9 @@ public enum ProblemKind {
     /** Starts the remedy with the sentence that says whether anything is lost. Stored reports lack that sentence. */
     public static Problem withLoss(Problem problem, boolean dropsBehind, boolean hasFallback) {
         String loss = of(problem.kind()).map(kind -> kind.loss).orElse("");
-        String usual = hasFallback ? FALLS_BACK : loss;
-        String remedy = (dropsBehind && loss.equals(PAUSED.loss) ? DROPS_BEHIND : usual) + " " + problem.remedy();
+        String usual = dropsBehind ? loss.replaceFirst(NO_LOSS, DROPS_BEHIND) : hasFallback ? FALLS_BACK : loss;
+        boolean cancelled = NEEDS_REBUILD.is(problem) && problem.cause().endsWith(LEFT_INCOMPLETE);
+        String remedy = (cancelled ? CANCELLED : usual) + " " + problem.remedy();
         return loss.isEmpty()
                 ? problem
                 : new Problem(
@@ -507,7 +512,8 @@ public enum ProblemKind {
     /** Returns the sentence that {@link #withLoss} has added, or an empty string. */
     public static String loss(Problem problem) {
         return of(problem.kind()).stream()
-                .flatMap(kind -> Stream.of(DROPS_BEHIND, FALLS_BACK, kind.loss))
+                .flatMap(kind ->
+                        Stream.of(kind.loss.replaceFirst(NO_LOSS, DROPS_BEHIND), FALLS_BACK, CANCELLED, kind.loss))
                 .filter(problem.remedy()::startsWith)
                 .findFirst()
                 .orElse("");

@@ -133,7 +133,7 @@ final class ProblemReport {
             case "paused" -> session.command("resume", subject);
             case "unowned" -> hasNoNodes() ? "start the application" : inSchema(ProblemKind.nextStep(problem));
             case "store_down", "handler_failing" ->
-                "fix the cause; fanout retries, and may park an event: " + session.command("watch");
+                "fix the cause; fanout retries, and may park an event. Monitor with: " + session.command("watch");
             case "parked_events" ->
                 session.command(problem.remedy().contains("queue depths") ? "queue depths" : "parked list", subject);
             case "dead_queue_items" ->

@@ -331,15 +331,22 @@ final class RebuildCommand implements Action {
     }
 
     private Exit cancel(Session session, Rebuilds<?> rebuilds) {
-        if (rebuilds.latest(child)
-                .filter(last -> !last.state().isOver() && last.form() == Rebuild.Form.IN_PLACE)
-                .isPresent()) {
+        Optional<Rebuild> running =
+                rebuilds.latest(child).filter(last -> !last.state().isOver() && last.form() == Rebuild.Form.IN_PLACE);
+        if (running.isPresent()) {
             confirmation.require(session, "cancel the rebuild of " + child + " and leave its data incomplete");
         }
         boolean changed = rebuilds.cancel(child);
-        return session.succeed(
-                Json.object("child", child, "changed", changed),
-                changed ? "Cancelled the rebuild of " + child + "." : child + " is not being rebuilt.");
+        List<String> lines = new ArrayList<>();
+        lines.add(changed ? "Cancelled the rebuild of " + child + "." : child + " is not being rebuilt.");
+        running.filter(_ -> changed).ifPresent(rebuild -> lines.addAll(afterCancel(session, rebuild)));
+        return session.succeed(Json.object("child", child, "changed", changed), lines);
+    }
+
+    /** Without any progress, the reset may not have run. */
+    private List<String> afterCancel(Session session, Rebuild rebuild) {
+        String data = "  data:  The data of " + child + (rebuild.examined() > 0 ? " is" : " may be") + " incomplete.";
+        return List.of(data, "  next:  " + session.command("rebuild", child));
     }
 
     private Exit forceSwitch(Session session, Rebuilds<?> rebuilds) {
@@ -384,8 +391,11 @@ final class RebuildCommand implements Action {
             lines.add("  appends ignored for replayed events: " + rebuild.ignoredAppends());
         }
         Optional<String> cause = rebuild.cause().or(() -> obstacle.map(Status.Problem::cause));
-        cause.ifPresent(text -> lines.addAll(Text.labelled("  cause: ", text)));
-        if (blocker.isPresent()) {
+        boolean cancelled = rebuild.form() == Rebuild.Form.IN_PLACE && rebuild.state() == Rebuild.State.CANCELLED;
+        cause.filter(_ -> !cancelled).ifPresent(text -> lines.addAll(Text.labelled("  cause: ", text)));
+        if (cancelled) {
+            lines.addAll(afterCancel(session, rebuild));
+        } else if (blocker.isPresent()) {
             session.fanout().children().list().stream()
                     .filter(generation ->
                             rebuild.parked() > 0 && generation.name().startsWith(child + "@"))

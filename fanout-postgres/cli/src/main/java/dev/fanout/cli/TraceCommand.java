@@ -28,8 +28,8 @@ import picocli.CommandLine.Parameters;
         footer = {
             "%n'pending' means that an event is on its way, 'failing' that fanout retries it, and 'paused'"
                     + " that it waits for a resume. For 'parked', NEXT says what follows, and otherwise why an event waits.",
-            "%n'excluded' means that the handler will not receive the latest event: a filter rejected it, it was lost, or it"
-                    + " was published before the handler was attached.",
+            "%n'excluded' means that the handler will not receive the latest event: a filter rejected it, it was lost, it"
+                    + " was published before the handler was attached, or a cancelled rebuild has not reached it.",
             "%nA handler is 'caught up' if the entity's later events are of types that it does not take. The command"
                     + " cannot tell that once the handler has lost events in that partition.",
             "%n'fell back' means that the handler's fallback has handled the latest event, and 'discarded' that you gave it up."

@@ -111,6 +111,9 @@ class ConsequencesTest {
                     console,
                     List.of("critical node b is dead", "- critical mail has no node", "- critical sms has no node"));
             assertThat(badges(console)).contains("mail bad No node", "search ok Healthy");
+            assertThat(Run.of(Run.environment(database), "status").out())
+                    .contains("data:  With dropBehind, expired events are lost.")
+                    .doesNotContain("Nothing is lost");
             network.resume();
             other.close();
         }
@@ -358,7 +361,7 @@ class ConsequencesTest {
     private FanoutBuilder<Connection> withMail(DataSource source) {
         return orders("b", source)
                 .child("mail", c -> c.of("orders").projection(event -> Outcome.applied()))
-                .child("sms", c -> c.of("orders").projection(event -> Outcome.applied()));
+                .child("sms", c -> c.of("orders").dropBehind().projection(event -> Outcome.applied()));
     }
 
     private FanoutBuilder<Connection> orders(String node, DataSource source) {

@@ -183,6 +183,8 @@ class PlantedFaultsTest {
         assertThat(observer.status().allChildren())
                 .noneMatch(child -> child.lag().state() == Status.State.BURST);
         assertShown("store_down", "search refuses connections", "fanout_store_down", "FanoutStoreDown");
+        assertThat(Run.of(Run.environment(database), "status").out())
+                .contains("may park an event. Monitor with: fanout watch");
 
         search.down = false;
         assertClears();

@@ -108,6 +108,21 @@ class ProblemTextsTest {
                 .isEqualTo("Resume it.");
     }
 
+    @ParameterizedTest
+    @EnumSource
+    void no_kind_promises_all_events_to_a_reader_that_drops_them(ProblemKind kind) {
+        assertThat(loss(kind, true)).isNotEmpty().doesNotContain("Nothing is lost", "No event is lost");
+    }
+
+    @Test
+    void only_a_cancelled_rebuild_rules_out_the_loss_of_stored_events() {
+        Problem cancelled = ProblemKind.NEEDS_REBUILD.problem("mail", "cancelled" + ProblemKind.LEFT_INCOMPLETE, "Go.");
+
+        assertThat(ProblemKind.loss(ProblemKind.withLoss(cancelled, false, false)))
+                .isEqualTo("Its data is incomplete, but the cancel lost no stored event.");
+        assertThat(loss(ProblemKind.NEEDS_REBUILD, false)).isEqualTo("Data may be lost or wrong.");
+    }
+
     @Test
     void a_blocked_switch_does_not_repeat_the_command_of_its_cause() {
         Problem blocked = RebuildProblems.switchBlocked(

@@ -8,6 +8,7 @@ import dev.fanout.fixture.SalesTable;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
 import java.time.Duration;
+import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -127,11 +128,30 @@ class RebuildTablesTest {
                 .contains("Rebuild of revenue: filling, 2 of 2 events read")
                 .containsPattern("(?sm)^(revenue@\\d+) .*The row \\1 is the copy");
 
-        run("rebuild", "--cancel", "revenue", "--yes").exits(0);
+        assertThat(run("rebuild", "--cancel", "revenue", "--yes").exits(0).out())
+                .doesNotContain("incomplete");
         database.execute("delete from sale where id like 'other%'");
 
         assertThat(run("rebuild", "revenue", "--yes").exits(0).out()).contains("Rebuild of revenue: done");
         assertThat(run("status").out()).doesNotContain("Rebuild of");
+    }
+
+    @Test
+    void a_cancel_in_place_says_that_the_data_is_incomplete_and_how_to_complete_it() {
+        database.execute("alter table sale add check (false) not valid");
+        run("rebuild", "revenue", "--in-place", "--yes", "--no-wait").exits(0);
+        await().atMost(Duration.ofSeconds(30)).until(() -> database.column(IDS).isEmpty());
+
+        Run cancelled = run("rebuild", "revenue", "--cancel", "--yes").exits(0);
+        Run followed = run("rebuild", "revenue", "--follow").exits(Exit.FAILED.code());
+
+        assertThat(List.of(cancelled.out(), followed.out()))
+                .allSatisfy(out -> assertThat(out.strip())
+                        .contains("The data of revenue", "incomplete")
+                        .doesNotContain("cause:")
+                        .endsWith("next:  fanout rebuild revenue"));
+        assertThat(run("trace", "--help").out().replaceAll("\\s+", " "))
+                .contains("a cancelled rebuild has not reached");
     }
 
     @Test

@@ -21,18 +21,44 @@ import dev.fanout.testkit.virtual.VirtualPlatform;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.slf4j.LoggerFactory;
 import org.slf4j.MDC;
 
-/** Counts the warnings for a failure that a retry ends. This module has a logging backend with an MDC. */
+/** Checks the warnings for a first failure. This module has a logging backend with an MDC. */
 class FirstFailureLogTest {
 
     private final VirtualPlatform time = VirtualPlatform.seeded(42);
     private final MemoryDatabase database =
             MemoryDatabase.create(SteppingClock.over(time::nanoTime, Instant.parse("2026-01-01T00:00:00Z")));
     private final AtomicInteger calls = new AtomicInteger();
+
+    @Test
+    void the_warning_for_a_dead_item_names_the_queue_in_its_command() throws Exception {
+        Fanout<MemoryTransaction> node = Fanout.builder(database.connect(time.another())).stream(
+                        "orders", stream -> stream.entities("order"))
+                .child("jobs", child -> child.of("orders").queue())
+                .build();
+        node.start();
+        node.queue("jobs").declare(InstanceSpec.of("all"));
+        node.queue("jobs").consume(ConsumerSpec.of(_ -> Outcome.park("refused")));
+        ListAppender<ILoggingEvent> log = new ListAppender<>();
+        Logger logger = (Logger) LoggerFactory.getLogger("dev.fanout");
+        log.start();
+        logger.addAppender(log);
+        try {
+            node.inTransaction(tx -> node.append(tx, Append.to("order", "7").event("placed", null)));
+            time.pass(Duration.ofMinutes(2));
+        } finally {
+            logger.detachAppender(log);
+        }
+
+        assertThat(log.list)
+                .extracting(ILoggingEvent::getFormattedMessage)
+                .anySatisfy(line -> assertThat(line).contains("'fanout queue dead jobs'", "failed with: refused"));
+    }
 
     @ParameterizedTest
     @CsvSource({

@@ -176,6 +176,9 @@ class StalledItemsTest extends VirtualScene {
                 .asString()
                 .contains("queue_items_stalled", "refused", "worker")
                 .doesNotContain("parked");
+        assertThat(fanout.inspect().problems(fanout.status()).getFirst().remedy())
+                .endsWith("Only if losing the oldest is acceptable, run"
+                        + " `fanout parked discard jobs asset a --event-version 1`.");
         assertThat(fanout.status().isHealthy()).isTrue();
     }
 

@@ -129,6 +129,17 @@ class StatusFactsTest extends VirtualScene {
         assertThat(problem("needs_rebuild").cause())
                 .contains("cancelled after 60 of 1,200 events", "incomplete")
                 .doesNotContain("parked");
+        assertThat(problem("needs_rebuild").remedy())
+                .startsWith("Its data is incomplete, but the cancel lost no stored event. Run `fanout rebuild mail`.");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"stuck", "relay_stuck", "needs_rebuild", "dead_queue_items", "queue_filter_failing"})
+    void an_applications_own_problem_gets_no_sentence_on_loss(String kind) {
+        start(child -> child);
+        fanout.report(new Problem(kind, "import", Status.Severity.WARNING, "the file is gone", "Upload it."), HOUR);
+
+        assertThat(problem(kind).remedy()).isEqualTo("Upload it.");
     }
 
     @Test
