@@ -27,9 +27,9 @@ public final class NetworkTimeout {
     private final DriverOptionOverrides options;
     private @Nullable Integer original;
 
-    NetworkTimeout(Connection connection, Duration limit, boolean prepares) throws SQLException {
+    NetworkTimeout(Connection connection, Duration limit) throws SQLException {
         this.connection = connection;
-        this.options = new DriverOptionOverrides(connection, prepares);
+        this.options = new DriverOptionOverrides(connection);
         this.limit = Math.clamp(limit.toMillis(), 1, Integer.MAX_VALUE);
     }
 

@@ -30,12 +30,9 @@ public final class PooledConnectionRunner {
     private final OutsideTransactionConnectionSource source;
     private final Supplier<Duration> networkTimeout;
     private final CopyGuard copyGuard;
-    private final boolean prepares;
 
     /** Creates the sessions. {@code networkTimeout} supplies the network timeout for the engine's statements. */
-    public PooledConnectionRunner(
-            DataSource pool, Supplier<Duration> networkTimeout, CopyGuard copyGuard, boolean prepares) {
-        this.prepares = prepares;
+    public PooledConnectionRunner(DataSource pool, Supplier<Duration> networkTimeout, CopyGuard copyGuard) {
         this.copyGuard = copyGuard;
         this.source = new OutsideTransactionConnectionSource(pool);
         this.networkTimeout = networkTimeout;
@@ -108,7 +105,7 @@ public final class PooledConnectionRunner {
     private <R, X extends Exception> R unguarded(String what, Duration timeout, Step<R, X> step) throws X {
         try (Connection connection = source.borrow()) {
             StandbyGuard.requirePrimary(connection);
-            NetworkTimeout limit = new NetworkTimeout(connection, timeout, prepares);
+            NetworkTimeout limit = new NetworkTimeout(connection, timeout);
             BackendCancel cancel = new BackendCancel(connection);
             boolean before = connection.getAutoCommit();
             limit.useForEngine();
@@ -185,7 +182,7 @@ public final class PooledConnectionRunner {
             String what, TimeLimitedConnector.Source from, CommittingStep<R, X> step) throws X {
         try (Connection connection = from.connect()) {
             StandbyGuard.requirePrimary(connection);
-            NetworkTimeout limit = new NetworkTimeout(connection, networkTimeout.get(), prepares);
+            NetworkTimeout limit = new NetworkTimeout(connection, networkTimeout.get());
             boolean before = connection.getAutoCommit();
             connection.setAutoCommit(false);
             try {

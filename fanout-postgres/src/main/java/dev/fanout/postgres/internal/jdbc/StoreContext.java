@@ -56,11 +56,11 @@ public final class StoreContext {
     /** The precomputed lock key and channel with which an append wakes a lane's relay. */
     public record AppendWake(long key, String channel) {}
 
-    public StoreContext(SchemaName schema, DataSource pool, DirectConnections direct, boolean prepares) {
+    public StoreContext(SchemaName schema, DataSource pool, DirectConnections direct) {
         this.schema = schema;
         this.statements = new Statements(schema);
         this.copyGuard = new CopyGuard(schema, statements);
-        this.connectionRunner = new PooledConnectionRunner(pool, this::networkTimeout, copyGuard, prepares);
+        this.connectionRunner = new PooledConnectionRunner(pool, this::networkTimeout, copyGuard);
         this.direct = direct;
         this.heartbeat = new DedicatedConnection(direct, "heartbeat", HEARTBEAT_TIMEOUT);
         this.databaseGuard = new DatabaseGuard(statements, connectionRunner);

@@ -41,7 +41,7 @@ public final class HostedMigration implements AutoCloseable {
         this.connection = connection;
         this.autoCommit = connection.getAutoCommit();
         DataSource source = lend(connection);
-        this.context = new StoreContext(schema, source, DirectConnections.of(source, source), true);
+        this.context = new StoreContext(schema, source, DirectConnections.of(source, source));
         this.checks = new SchemaChecks(context);
         connection.setAutoCommit(true);
     }

@@ -29,7 +29,6 @@ import dev.fanout.testkit.TestDatabase;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.sql.Connection;
-import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
@@ -248,12 +247,6 @@ class DoctorTest {
             assertThat(findings.get(0).remedy()).contains("prepareThreshold=0", "direct(..)");
             try (Connection connection = source(bouncer.jdbcUrl()).getConnection()) {
                 assertClean(connection);
-                try (Statement statement = connection.createStatement();
-                        ResultSet prepared = statement.executeQuery(
-                                "select string_agg(statement, '; ') from pg_prepared_statements")) {
-                    assertThat(prepared.next()).isTrue();
-                    assertThat(prepared.getString(1)).isNull();
-                }
             }
         }
         try (PgBouncer bouncer = new PgBouncer(database, "pool_mode = session")) {

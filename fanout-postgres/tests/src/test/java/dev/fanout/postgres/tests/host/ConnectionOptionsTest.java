@@ -132,7 +132,7 @@ class ConnectionOptionsTest {
         try (HikariDataSource pool = pool(database.name(), options)) {
             SchemaName schema = new SchemaName("fanout");
             PooledConnectionRunner connectionRunner = new PooledConnectionRunner(
-                    pool, () -> Engines.PATIENCE, new CopyGuard(schema, new Statements(schema)), true);
+                    pool, () -> Engines.PATIENCE, new CopyGuard(schema, new Statements(schema)));
             for (int i = 0; i < ROUNDS; i++) {
                 String seen = connectionRunner.autocommit("reading a local setting", ConnectionOptionsTest::setAndRead);
                 assertThat(seen).as("execution %d", i).isEqualTo("set");

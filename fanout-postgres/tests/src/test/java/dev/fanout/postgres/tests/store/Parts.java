@@ -82,7 +82,7 @@ final class Parts implements AutoCloseable {
 
     static Parts open(DataSource pool, DataSource direct) {
         StoreContext storeContext =
-                new StoreContext(new SchemaName("fanout"), pool, DirectConnections.of(pool, direct), true);
+                new StoreContext(new SchemaName("fanout"), pool, DirectConnections.of(pool, direct));
         Declaration declaration = declaration(Settings.defaults().wakeMode(WakeMode.ADAPTIVE));
         return new Parts(storeContext, new StoreOpener(storeContext, MigrationMode.MIGRATE).open(declaration));
     }

@@ -49,8 +49,7 @@ class WakesCountedTest {
         engine = Engines.started(database.pool(4), event -> Outcome.applied(), settings);
         host = Engines.on(database.pool(4)).build();
         DirectConnections direct = DirectConnections.of(database.dataSource(), database.dataSource());
-        counter = new PostgresNotifications(
-                new StoreContext(new SchemaName("fanout"), database.dataSource(), direct, true));
+        counter = new PostgresNotifications(new StoreContext(new SchemaName("fanout"), database.dataSource(), direct));
         counter.listen(heard);
         heard.awaitConnected(1);
         Engines.append(host, "first");
