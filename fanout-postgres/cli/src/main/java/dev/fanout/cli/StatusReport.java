@@ -56,9 +56,14 @@ final class StatusReport {
 
     private static String describe(Rebuild rebuild, String copy) {
         long total = Math.max(rebuild.examined(), rebuild.total());
-        String text = "Rebuild of %s: %s, %,d of %,d events read. The row %s is the copy that readers do not use.";
         return String.format(
-                Locale.ROOT, text, rebuild.child(), Text.label(rebuild.state()), rebuild.examined(), total, copy);
+                Locale.ROOT,
+                "Rebuild of %s: %s, %,d of %,d events read. The row %s is the copy that readers do not use.",
+                rebuild.child(),
+                Text.label(rebuild.state()),
+                rebuild.examined(),
+                total,
+                copy);
     }
 
     Exit exit(boolean strict) {

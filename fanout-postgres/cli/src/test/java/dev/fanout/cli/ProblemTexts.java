@@ -75,12 +75,12 @@ final class ProblemTexts {
     /** A value of an expression, with the choices that lead to it. */
     private record Variant(String text, Map<Object, Object> choices) {}
 
-    private final Map<Tree, Tree> parents = new IdentityHashMap<>();
-    private final Map<Tree, Integer> ends = new IdentityHashMap<>();
+    private final IdentityHashMap<Tree, Tree> parents = new IdentityHashMap<>();
+    private final IdentityHashMap<Tree, Integer> ends = new IdentityHashMap<>();
     private final Map<String, List<MethodTree>> methods = new HashMap<>();
     private final Map<String, List<Tree>> calls = new HashMap<>();
     private final Map<String, List<Tree>> writes = new HashMap<>();
-    private final Map<Tree, List<Tree>> results = new IdentityHashMap<>();
+    private final IdentityHashMap<Tree, List<Tree>> results = new IdentityHashMap<>();
     private final Map<String, String> losses = new LinkedHashMap<>();
     private int depth;
 
@@ -154,15 +154,14 @@ final class ProblemTexts {
                 }
             }
         }
-        return texts;
+        return List.copyOf(texts);
     }
 
     /** Tells the two overloads with four parameters apart. */
     private boolean isSeverity(Tree argument) {
+        VariableTree variable = argument instanceof IdentifierTree name ? declaration(name) : null;
         return argument.toString().matches("(?s)true|false|!.*|.*(&&|\\|\\||[=!]=| [<>] |\\.(is|has)[A-Z]\\w*\\().*")
-                || (argument instanceof IdentifierTree name
-                        && declaration(name) instanceof VariableTree variable
-                        && String.valueOf(variable.getType()).equals("boolean"));
+                || (variable != null && String.valueOf(variable.getType()).equals("boolean"));
     }
 
     private List<Variant> evaluate(Tree tree, Map<Object, Object> choices) {

@@ -121,7 +121,7 @@ final class OverviewPage {
             Predicate<ParkedEntity> retried =
                     one -> outlooks.apply(one).nextRetryAt().isPresent();
             return parked.stream()
-                    .min(Comparator.comparing(one -> differs.test(one) ? 2 : retried.test(one) ? 1 : 0))
+                    .min(Comparator.comparingInt(one -> differs.test(one) ? 2 : retried.test(one) ? 1 : 0))
                     .map(one -> new Model()
                             .with("entity", exchange.entityLink(one.entity()))
                             .with("version", one.version())

@@ -50,7 +50,7 @@ record Snapshot(
                         .toList())
                 .filter(own -> !own.isEmpty())
                 .map(own -> new ProblemTree.Group(own.getFirst(), own.subList(1, own.size())))
-                .sorted(Comparator.comparing(group -> problems.indexOf(group.cause())))
+                .sorted(Comparator.comparingInt(group -> problems.indexOf(group.cause())))
                 .toList();
     }
 
