@@ -32,7 +32,7 @@ import org.slf4j.LoggerFactory;
  * <p>A plain connection is no {@link ThreadTransaction}: another thread may commit it, as with coroutines. A wait for
  * its lock therefore only logs a warning.
  */
-public final class SelfDeadlockGuard {
+public record SelfDeadlockGuard(Statements statements, DatabaseGuard databaseGuard) {
 
     private static final Logger LOG = LoggerFactory.getLogger(SelfDeadlockGuard.class);
 
@@ -45,14 +45,6 @@ public final class SelfDeadlockGuard {
     /** The thread's last plain connection with its hashes. Holds only JDK types, so that it pins no class loader. */
     private static final ThreadLocal<Map.Entry<WeakReference<Connection>, BitSet>> PLAIN =
             ThreadLocal.withInitial(() -> Map.entry(new WeakReference<>(null), new BitSet()));
-
-    private final Statements statements;
-    private final DatabaseGuard databaseGuard;
-
-    SelfDeadlockGuard(Statements statements, DatabaseGuard databaseGuard) {
-        this.statements = statements;
-        this.databaseGuard = databaseGuard;
-    }
 
     /** Checks and records an append. The caller runs the result when the append has ended. */
     public Runnable beforeAppend(Connection tx, List<EntityRef> entities) {

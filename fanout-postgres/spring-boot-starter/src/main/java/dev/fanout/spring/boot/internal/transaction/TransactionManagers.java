@@ -31,25 +31,18 @@ import org.springframework.transaction.support.AbstractPlatformTransactionManage
 import org.springframework.transaction.support.TransactionSynchronizationUtils;
 import org.springframework.util.ClassUtils;
 
-/** Finds the transaction manager of fanout's data source, and refuses one that cannot adopt a delivery's connection. */
-public final class TransactionManagers {
+/**
+ * Finds the transaction manager of fanout's data source, and refuses one that cannot adopt a delivery's connection.
+ *
+ * @param projections the transactional projections; empty if their names are unknown
+ */
+public record TransactionManagers(ListableBeanFactory beans, DataSource dataSource, List<String> projections) {
 
     private static final boolean JPA_PRESENT = isPresent("jakarta.persistence.EntityManager")
             && isPresent("org.springframework.orm.jpa.JpaTransactionManager");
 
     private static final String LEAVE_DELIVERY = "accept repeated calls and move @Transactional from a @FanoutHandler"
             + " to another bean that it calls, or use a projection that is not transactional, with @Transactional methods";
-
-    private final ListableBeanFactory beans;
-    private final DataSource dataSource;
-    private final List<String> projections;
-
-    /** The projections are empty if their names are unknown. */
-    TransactionManagers(ListableBeanFactory beans, DataSource dataSource, List<String> projections) {
-        this.beans = beans;
-        this.dataSource = dataSource;
-        this.projections = projections;
-    }
 
     private static boolean isPresent(String name) {
         return ClassUtils.isPresent(name, TransactionManagers.class.getClassLoader());
