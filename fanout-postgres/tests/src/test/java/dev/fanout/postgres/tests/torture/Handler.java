@@ -44,7 +44,7 @@ final class Handler implements Worker {
     }
 
     private Outcome handle(Item item) throws InterruptedException {
-        long no = witness.number(item);
+        long no = witness.start(item);
         holds.pass(Point.BEFORE_THE_EFFECT, no);
         int luck = random.nextInt(2 * ITEMS_PER_FAILURE);
         if (luck == 0) {

@@ -80,6 +80,8 @@ record History(
         ACKNOWLEDGING,
         /** It was given back, and no answer came. */
         GIVING_BACK,
+        /** The consumer had claimed it ahead, never started it, and asked the store to undo that claim. */
+        UNCLAIMING,
         ACKNOWLEDGED,
         GIVEN_BACK,
         /** The answer was that somebody else had it by then. */

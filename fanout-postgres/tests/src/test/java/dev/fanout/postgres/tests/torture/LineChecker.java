@@ -157,13 +157,21 @@ final class LineChecker {
 
     /**
      * Each attempt of an item has its own number, but for what was claimed last before the server crashed: that may be forgotten. Which of
-     * two was handed out first can't be told then: who asked earlier may have waited for the server to come back.
+     * two was handed out first can't be told then: who asked earlier may have waited for the server to come back. A claim
+     * that its consumer has undone uses up no number.
      */
     private boolean explains(List<HandOut> before, HandOut next) {
         int last = before.get(before.size() - 1).attempt();
         return last == next.attempt()
                 ? before.stream().anyMatch(one -> crashed(one, next) || crashed(next, one))
+                        || before.stream()
+                                .filter(one -> one.attempt() == last)
+                                .allMatch(one -> isUndoneBefore(one, next) || isUndoneBefore(next, one))
                 : before.stream().filter(one -> one.attempt() == last).anyMatch(one -> isOver(one, next));
+    }
+
+    private static boolean isUndoneBefore(HandOut first, HandOut next) {
+        return first.fate() == Fate.UNCLAIMING && first.sent() <= next.begun();
     }
 
     private boolean crashed(HandOut first, HandOut next) {

@@ -55,7 +55,7 @@ class LineCheckerTest {
 
     /** Asked for at a moment, there at the next, its fate said at the one after that, and answered, if at all, another later. */
     private void handOut(String node, String line, int attempt, Fact fact, long at, Fate fate) {
-        boolean answered = fate != Fate.KEPT && fate != Fate.ACKNOWLEDGING && fate != Fate.GIVING_BACK;
+        boolean answered = fate == Fate.ACKNOWLEDGED || fate == Fate.GIVEN_BACK || fate == Fate.LOST;
         OptionalLong ended = answered ? OptionalLong.of(at + 3) : OptionalLong.empty();
         handOuts.add(new HandOut(node, line, attempt, fact, at, at + 1, fate, at + 2, ended));
     }
@@ -88,7 +88,7 @@ class LineCheckerTest {
 
     @Test
     void an_item_that_nobody_said_was_done_is_lost() {
-        for (Fate fate : List.of(Fate.KEPT, Fate.GIVING_BACK, Fate.GIVEN_BACK, Fate.LOST)) {
+        for (Fate fate : List.of(Fate.KEPT, Fate.GIVING_BACK, Fate.UNCLAIMING, Fate.GIVEN_BACK, Fate.LOST)) {
             forget(OTHER, third);
             handOut("n1", OTHER, 1, third, 30, fate);
             assertFound("lost");
@@ -189,7 +189,7 @@ class LineCheckerTest {
     }
 
     @Test
-    void one_attempt_that_two_have_is_explained_by_a_crash_of_the_server_alone() {
+    void one_attempt_that_two_have_used_is_explained_by_a_crash_of_the_server_alone() {
         forget(OTHER, third);
         handOut("n1", OTHER, 1, third, 30, Fate.GIVEN_BACK);
         handOut("n2", OTHER, 1, third, 40 + LEASE, Fate.ACKNOWLEDGED);
@@ -198,6 +198,21 @@ class LineCheckerTest {
         assertFound("unexplained");
         causes.add(new Cause(Kind.CRASH_OF_SERVER, "-", "-", 35));
         assertThat(findings()).isEmpty();
+    }
+
+    @Test
+    void an_undone_claim_explains_one_more_claim_of_that_attempt_and_not_before_it_is_undone() {
+        forget(OTHER, third);
+        handOut("n1", OTHER, 1, third, 30, Fate.UNCLAIMING);
+        handOut("n2", OTHER, 1, third, 40, Fate.ACKNOWLEDGED);
+        assertThat(findings()).isEmpty();
+        handOut("n3", OTHER, 1, third, 35, Fate.KEPT);
+        assertFound("unexplained");
+
+        forget(OTHER, third);
+        handOut("n1", OTHER, 1, third, 30, Fate.UNCLAIMING);
+        handOut("n2", OTHER, 1, third, 30, Fate.ACKNOWLEDGED);
+        assertFound("unexplained");
     }
 
     @Test

@@ -34,6 +34,8 @@ final class Witness {
     private final Map<Claims.Claim, Long> numbers = new ConcurrentHashMap<>();
     private final Map<String, Long> inHand = new ConcurrentHashMap<>();
     private final Set<Long> unanswered = ConcurrentHashMap.newKeySet();
+    private final Set<Long> started = new HashSet<>();
+    private final Set<Long> unclaimed = new HashSet<>();
 
     Witness(Storage<Connection> store, Recorder recorder) {
         this.store = store;
@@ -45,9 +47,24 @@ final class Witness {
         return store;
     }
 
-    /** The number under which an item was recorded. */
-    long number(Item item) {
-        return inHand.get(key(item));
+    /** Notes that the handler is called with an item, and returns the number under which the item was recorded. */
+    synchronized long start(Item item) {
+        long no = inHand.get(key(item));
+        started.add(no);
+        if (unclaimed.contains(no)) {
+            recorder.settling(Fate.KEPT, List.of(no));
+        }
+        return no;
+    }
+
+    /** An item whose call starts, before or after this, counts as kept. The checker then reports its next claim. */
+    private synchronized void unclaiming(List<Claim> claims) {
+        List<Long> fresh = claims.stream()
+                .map(numbers::get)
+                .filter(no -> no != null && !started.contains(no) && !unclaimed.contains(no))
+                .toList();
+        unclaimed.addAll(fresh);
+        recorder.settling(Fate.UNCLAIMING, fresh);
     }
 
     private static String key(Item item) {
@@ -71,6 +88,9 @@ final class Witness {
                 return call.<Claims.Holding>argument(1).inFlight()
                         ? call.proceed()
                         : settled(call.argument(0), Fate.GIVING_BACK, Fate.GIVEN_BACK, call::proceed);
+            case "giveBack":
+                unclaiming(call.argument(0));
+                return call.proceed();
             case "instanceQueue":
                 Optional<InstanceQueue> found = call.proceed();
                 seen(found.stream().toList());
