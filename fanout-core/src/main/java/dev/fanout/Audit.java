@@ -160,10 +160,10 @@ public final class Audit {
     }
 
     /**
-     * Accepts the store's {@linkplain AuditedStore#limitations() limitations}, which otherwise show as the warning {@code
+     * Accepts the store's {@linkplain AuditedStore#limitations() limitations}, which otherwise show as the advice {@code
      * audit_partial}.
      *
-     * @param allowed whether the audit may miss those faults without a warning; the default is false
+     * @param allowed whether the audit may miss those faults without that advice; the default is false
      * @return the settings
      */
     @CheckReturnValue

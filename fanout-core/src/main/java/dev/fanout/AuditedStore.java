@@ -146,7 +146,7 @@ public interface AuditedStore {
 
     /**
      * Describes the faults that an audit cannot detect in this store as it is configured now. The audit calls this once
-     * per pass, after listing the keys. The status shows the result as the warning {@code audit_partial}, unless {@link
+     * per pass, after listing the keys. The status shows the result as the advice {@code audit_partial}, unless {@link
      * Audit#allowPartial(boolean)} is set.
      *
      * @return for each limitation, what stays undetected and how to avoid that, without any content; none by default

@@ -180,8 +180,8 @@ public interface FanoutListener {
     default void lag(String child, int partition, long records) {}
 
     /**
-     * Called when a lag's {@link Status.State} has changed. Every running node reports each change once, because the
-     * owner of a stuck resource may be unable to.
+     * Called when a lag's {@link Status.State} has changed. Every running node reports each change of a lane, and of the
+     * children that it declares, because the owner of a stuck resource may be unable to.
      *
      * @param resource the lagging resource: {@code lane/<n>} or {@code child/<name>/<partition>}
      * @param lag the current lag
@@ -251,7 +251,7 @@ public interface FanoutListener {
     default void rebuilding(Rebuild rebuild) {}
 
     /**
-     * Called once on each node after a backup was restored or a standby was promoted, so that commits may have been
+     * Called once on each running node after a backup was restored or a standby was promoted, so that commits may have been
      * lost. Children with external stores are marked as needing a rebuild, because they may hold lost events.
      *
      * @param incarnation the new database epoch

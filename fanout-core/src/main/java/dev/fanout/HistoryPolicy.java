@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * Decides which of a stream's events stay in the history. Immutable.
  *
  * <p>An event in several streams follows the most demanding policy. Under every policy, an event stays while a log holds
- * it, and while it is pending, parked or queued. An entity's row stays for good, so its versions never restart. The last
+ * it, and while it is pending, parked or queued. An entity's row stays unless its id was generated, so versions never restart. The last
  * event of each partition in use stays too, and that of each tenant in a stream partitioned by tenant. While an event
  * stays for one of these reasons or for another stream, so does its entity's newest event. A child follows the nearest
  * policy upstream.

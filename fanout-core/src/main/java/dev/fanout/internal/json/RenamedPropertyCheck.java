@@ -124,7 +124,7 @@ final class RenamedPropertyCheck {
             if (!absent.isEmpty() && unknown > 0 && finished.add(type)) {
                 LOG.warn(
                         "A stored payload of {} lacks the properties {}, and has others that the class does not read. If you have"
-                                + " renamed a property, its values arrive empty: add an upcaster or @JsonAlias, and rebuild",
+                                + " renamed a property, its values arrive empty: keep the stored name with @JsonProperty or add an upcaster, and rebuild",
                         type.getName(),
                         absent);
             }

@@ -54,7 +54,7 @@ import picocli.CommandLine.Option;
             "3:The database is unreachable, or refuses the login",
             "4:The command failed or was refused",
             "5:A destructive command was not confirmed",
-            "6:The wait timed out; the operation continues",
+            "6:The wait timed out or is blocked; the operation continues",
             "64:Invalid arguments or connection settings"
         })
 final class RootCommand {

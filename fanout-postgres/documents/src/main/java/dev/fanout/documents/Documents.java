@@ -397,7 +397,7 @@ public final class Documents {
     /**
      * Lets row-level security decide which rows the documents contain. A row that a policy hides from the node's role
      * counts as deleted, and a changed policy refreshes all documents within the {@linkplain #deletionLimit deletion
-     * limit}. By default, fanout reads through a policy with a warning, and stops with an error once it finds a
+     * limit}. By default, fanout reads through a policy and shows advice, and stops with an error once it finds a
      * hidden row.
      *
      * <p>With this option, fanout also watches the columns that policies read. A loader that sets a tenant on its own

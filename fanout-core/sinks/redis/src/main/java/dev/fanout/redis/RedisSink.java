@@ -59,7 +59,7 @@ import redis.clients.jedis.exceptions.JedisDataException;
  *       not listed.
  *   <li>A string at the key of an earlier {@link Builder#key} function is {@code EXCESS}, unless another program has
  *       overwritten it.
- *   <li>The audit cannot see a string that another program creates among your own keys, and warns with
+ *   <li>The audit cannot see a string that another program creates among your own keys, and shows the advice
  *       {@code audit_partial}. With {@code ownsKeys("product:", key -> EntityRef.of("product", key.substring(8)))} that
  *       string is {@code EXCESS}, unless it should exist.
  *   <li>If an entity's key has another type, or belongs to another entity, the entity is {@code MISSING}, or no finding

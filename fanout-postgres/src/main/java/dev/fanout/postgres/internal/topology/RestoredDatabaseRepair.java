@@ -66,7 +66,7 @@ public record RestoredDatabaseRepair(StoreContext storeContext) {
             if (!raised.isEmpty()) {
                 LOG.warn(
                         "sequences={} were behind their data and have been raised; if the database was restored and"
-                                + " no new incarnation is logged, call Fanout.restored()",
+                                + " its incarnation has not risen, call Fanout.restored()",
                         raised);
             }
         } catch (SQLException e) {

@@ -23,7 +23,7 @@ import java.util.stream.Stream;
 
 /**
  * Checks {@link Invariant#VISIBILITY}: one lasting fault holds one piece of work while nothing else happens. A new process
- * must list a problem from the time that docs/reference/failures.md states until the fault ends, and none once the work is done.
+ * must list a problem from the time that docs/reference/recovery.md states until the fault ends, and none once the work is done.
  *
  * <p>The phase has its own database and nodes. The stated times hold for the default settings, and the problems that the
  * random faults leave behind would hide a missing one.
