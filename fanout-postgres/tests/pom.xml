@@ -104,7 +104,7 @@
       <artifactId>spring-context</artifactId>
       <scope>test</scope>
     </dependency>
-    <!-- The pool and the transaction manager of Quarkus 3.33.2. Hibernate supplies the JTA API and JBoss Logging. -->
+    <!-- The pool and the transaction manager that Quarkus uses. Hibernate supplies the JTA API and JBoss Logging. -->
     <dependency>
       <groupId>io.agroal</groupId>
       <artifactId>agroal-pool</artifactId>

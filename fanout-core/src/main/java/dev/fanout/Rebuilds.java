@@ -76,7 +76,7 @@ public interface Rebuilds<T> {
      * repeat this call after a crash. A cancelled rebuild is not resumed, and a new one is refused while its generation
      * is being dropped.
      *
-     * <p>A history window or forced pruning can remove events between this method's check of the history and the
+     * <p>A history window can remove events between this method's check of the history and the
      * backfill. No problem reports that, so check {@link Status#historyFrom()} after the rebuild.
      *
      * <p>To tell poison events from an outage, a rebuild reads about 16,000 events ahead for a success. With one, it

@@ -217,9 +217,11 @@ final class ProjectionVersionVerifier {
     /** Removes an excess or newer entry first, because the derived store would reject an older version. */
     void repair(Mismatch mismatch, Upcasters upcasters) throws Exception {
         EntityRef entity = mismatch.entity();
-        Optional<String> refusal = ManagedStore.refusal(inventory, store, child.declared());
-        if (refusal.isPresent()) {
-            throw new FanoutException(entity + " was not repaired: " + refusal.get());
+        ManagedStore.refusal(inventory, store, child.declared()).ifPresent(why -> {
+            throw new FanoutException(entity + " was not repaired: " + why);
+        });
+        if (mismatch.kind() == Kind.EXCESS && ManagedStore.isShared(inventory, store, child.declared())) {
+            throw new FanoutException(entity + " was not removed: another database that shares the store may own it");
         }
         if (mismatch.kind() == Kind.EXCESS || mismatch.kind() == Kind.AHEAD) {
             inventory.remove(entity);

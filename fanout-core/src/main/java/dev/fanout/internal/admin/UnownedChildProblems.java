@@ -36,7 +36,7 @@ record UnownedChildProblems(Storage<?> store, Survey survey, List<Node> live) {
         } else if (live.stream().anyMatch(node -> Announcements.canRun(node, declared))) {
             cause = "the nodes that declare it cannot run its rebuild or generation";
             remedy =
-                    "Start a node that also declares the handlers that feed it. A blue/green rebuild needs Generations.";
+                    "Start a node that also declares the handlers that feed it. A blue/green rebuild needs tables or Generations.";
         } else {
             cause = ProblemKind.UNDECLARED;
             remedy = live.isEmpty() ? "Start the application." : undeclaredRemedy(child);

@@ -41,6 +41,7 @@ record Repairer(
 
     /** Returns whether all current findings may be repaired. If not, it records why. */
     boolean isAllowed() throws Exception {
+        var child = context.audit().child();
         String refusal = null;
         if (!context.audit().canRepair()) {
             refusal = "nothing was repaired, because the store does not implement AuditedStore.repair and canRepair";
@@ -51,11 +52,8 @@ record Repairer(
                             : " and " + state.repairedInPass() + " entries were repaired already");
         } else if (comparison.isSourceEmpty()) {
             refusal = "nothing was repaired, because the source has no rows and the repair would empty the store";
-        } else if (context.audit().child() != null) {
-            refusal = ManagedStore.refusal(
-                            context.audit().child().projection(),
-                            context.store(),
-                            context.audit().name())
+        } else if (child != null) {
+            refusal = ManagedStore.refusal(child.projection(), context.store(), child.name())
                     .map(why -> Causes.storable("nothing was repaired: " + why))
                     .orElse(null);
         }
@@ -70,14 +68,17 @@ record Repairer(
                 .toList();
         Set<AuditedStore.Key> republished = republish(wrong);
         Map<AuditedStore.Key, Observation> written = new LinkedHashMap<>();
+        var child = context.audit().child();
+        boolean isShared = child != null && ManagedStore.isShared(child.projection(), context.store(), child.name());
         int failures = 0;
         for (Observation one : wrong) {
             if (republished.contains(one.key()) || failures == MAX_FAILURES) {
                 continue;
             }
-            if (one.kind() == Kind.EXCESS && comparison.mayBelongToAnotherChild(one)) {
-                state.refusal("entries of entities that the child does not receive were not removed, because"
-                        + " another child may own them: give each child its own store, or delete them yourself");
+            boolean mayBeForeign = isShared && one.expected().state() == null;
+            if (one.kind() == Kind.EXCESS && (mayBeForeign || comparison.mayBelongToAnotherChild(one))) {
+                state.refusal("entries of entities that the child does not receive were not removed, because another"
+                        + " child or database may own them: give each its own store, or delete them yourself");
                 continue;
             }
             try {

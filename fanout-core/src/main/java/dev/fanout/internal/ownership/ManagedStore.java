@@ -123,6 +123,13 @@ public abstract class ManagedStore {
                 : verdict.refusal();
     }
 
+    /** Returns whether other databases write to a sink too. An entry that this database does not know may then be theirs. */
+    public static boolean isShared(@Nullable Object sink, Storage<?> db, String child) throws InterruptedException {
+        StoreOwnership owners = of(sink).map(ManagedStore::ownership).orElse(null);
+        return owners != null
+                && !owners.check(db, child, Duration.ZERO).others().isEmpty();
+    }
+
     public final StoreOwnership ownership() {
         return ownership;
     }

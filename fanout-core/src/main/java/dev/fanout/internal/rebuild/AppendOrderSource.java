@@ -19,7 +19,7 @@ import java.util.Map;
  * Reads the history by sequence number. It lists the keys of all events, and then loads only those of its partition.
  * <p>All events behind the child's cursor had committed when the rebuild began, so a page that misses an open transaction
  * misses only events of the cursor.
- * <p>A checkpoint holds the negated sequence number in place of the entity's. A reader by entity, as in release 0.8, then
+ * <p>A checkpoint holds the negated sequence number in place of the entity's. A reader by entity then
  * starts at the first entity, and the gates drop the duplicates. A backfill with a positive number continues by entity.
  */
 final class AppendOrderSource implements PageSource {

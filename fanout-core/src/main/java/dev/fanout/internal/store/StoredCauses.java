@@ -89,8 +89,4 @@ public final class StoredCauses {
     public static String unroutedType(String entityType) {
         return "entity type '" + entityType + "'";
     }
-
-    public static boolean namesUnroutedType(String cause, String entityType) {
-        return cause.contains(unroutedType(entityType));
-    }
 }

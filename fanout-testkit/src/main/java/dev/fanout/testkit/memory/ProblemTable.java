@@ -75,7 +75,7 @@ final class ProblemTable {
         Row row = rows.get(new Key(kind, subject));
         return row != null
                 && (row.entityTypes().isEmpty()
-                        ? StoredCauses.namesUnroutedType(row.problem().cause(), type)
+                        ? row.problem().cause().contains(StoredCauses.unroutedType(type))
                         : row.entityTypes().contains(type));
     }
 

@@ -307,8 +307,36 @@ class RedisOwnerTest {
         await().atMost(TIMEOUT)
                 .untilAsserted(() -> assertThat(
                                 staging.inspect().problems(staging.status()).toString())
-                        .contains("nothing was repaired: the child writes nothing"));
+                        .contains("nothing was repaired: it writes nothing"));
         assertThat(value("pump")).isEqualTo("production");
+    }
+
+    @Test
+    void a_shard_repairs_its_own_entries_and_removes_none_of_another_shard() throws Exception {
+        RedisSink shared = RedisSink.builder(client, "assets").shared().build();
+        deliver(start(newDatabase(), shared), "pump", "first");
+        TestDatabase database = newDatabase();
+        Fanout<Connection> unaudited = start(database, shared);
+        deliver(unaudited, "valve", "second");
+        Verified.Mismatch excess = new Verified.Mismatch(Verified.Kind.EXCESS, EntityRef.of("asset", "pump"), 0, 0);
+        assertThatThrownBy(() -> unaudited.children().repair(CHILD, shared, excess))
+                .hasMessageContaining("another database that shares the store may own it");
+        unaudited.close();
+        shared.remove(EntityRef.of("asset", "valve"));
+
+        Audit repairing = Audit.defaults().grace(Duration.ofMillis(100)).repairUpTo(10);
+        Fanout<Connection> second = closeLater(Fanout.builder(PostgresStore.of(closeLater(database.pool(4)))).stream(
+                        "assets", s -> s.entities("asset").partitions(2))
+                .child(CHILD, c -> c.of("assets").selfGated(shared).latestOnly().audit(repairing))
+                .build());
+        second.start();
+
+        await().atMost(TIMEOUT)
+                .untilAsserted(() -> assertThat(
+                                second.inspect().problems(second.status()).toString())
+                        .contains("another child or database may own them"));
+        await().atMost(TIMEOUT).until(() -> value("valve").equals("second"));
+        assertThat(value("pump")).isEqualTo("first");
     }
 
     private RedisSink sink() {

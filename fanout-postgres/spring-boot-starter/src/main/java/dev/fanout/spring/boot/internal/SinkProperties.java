@@ -65,7 +65,7 @@ public record SinkProperties(
      * @param existingIndex Whether the application creates the index.
      * @param shared Whether several databases write to the index, as shards do. By default the first one owns it.
      * @param onMappingChange What a change does that needs a rebuild: "report" or "rebuild".
-     * @param fromHistory Whether a new sink first receives the stream's history. By default it does. With true, the status also
+     * @param fromHistory Whether a new sink first receives the stream's history. By default it does, and of documents always. With true, the status also
      *     reports a sink that has run before and lacks earlier events.
      * @param dropBehind Whether the stream's retention may remove events that the sink has not read. By default they wait.
      * @param enabled Whether this process declares the sink.
@@ -92,7 +92,7 @@ public record SinkProperties(
      * @param source Value of the header ce_source.
      * @param tombstonePayloads Whether the record of a deleted entity has the event's payload. In a compacted topic, a
      *     record with a null value follows it. With false, every topic gets one record with a null value.
-     * @param fromHistory Whether a new sink first receives the stream's history.
+     * @param fromHistory Whether a new sink first receives the stream's history. A sink of documents always does.
      * @param dropBehind Whether the stream's retention may remove events that the sink has not read. By default they wait.
      * @param enabled Whether this process declares the sink.
      */

@@ -168,8 +168,9 @@ class StoredFormatsTest {
 
         assertThat(all).filteredOn(StoredCauses::isDropFailed).containsExactly(drop);
         assertThat(all).filteredOn(StoredCauses::isDrillFindings).containsExactly(findings);
-        assertThat(StoredCauses.namesUnroutedType(unrouted, "order")).isTrue();
-        assertThat(StoredCauses.namesUnroutedType(unrouted, "ord")).isFalse();
+        assertThat(unrouted)
+                .contains(StoredCauses.unroutedType("order"))
+                .doesNotContain(StoredCauses.unroutedType("ord"));
     }
 
     @Test
