@@ -2,6 +2,7 @@
 package dev.fanout.tutorial;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.awaitility.Awaitility.await;
 
 import com.example.support.Applications;
@@ -11,20 +12,26 @@ import dev.fanout.documents.DocumentStream;
 import dev.fanout.documents.Documents;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.spring.boot.internal.FanoutProperties;
+import dev.fanout.spring.boot.internal.SinkProperties;
 import dev.fanout.spring.boot.internal.UnknownProperties;
 import dev.fanout.spring.boot.internal.console.ConsoleProperties;
+import dev.fanout.spring.boot.internal.monitoring.HealthProperties;
+import dev.fanout.spring.boot.internal.monitoring.MetricsProperties;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
 import java.io.IOException;
 import java.io.StringReader;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Properties;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.context.properties.bind.BindHandler;
@@ -39,6 +46,15 @@ import org.springframework.core.env.StandardEnvironment;
 @Tag("long")
 @FanoutTest
 class ShortExamplesTest {
+
+    /** Their SQL needs the reader's tables, an extension or its own transactions. */
+    private static final List<String> PAGES_WITH_OWN_SQL_TEST =
+            List.of("/add-a-read-model.md", "/documents.md", "/search-by-meaning.md", "/upgrading.md");
+
+    @BeforeEach
+    void empty(TestDatabase database) {
+        database.reset();
+    }
 
     @Test
     void the_command_line_accepts_every_command() throws IOException {
@@ -60,11 +76,43 @@ class ShortExamplesTest {
             UnknownProperties.reject(environment);
             Binder binder = Binder.get(environment);
             binder.bindOrCreate("fanout", FanoutProperties.class);
-            binder.bindOrCreate(
-                    "fanout.console",
-                    Bindable.of(ConsoleProperties.class),
-                    new NoUnboundElementsBindHandler(BindHandler.DEFAULT));
+            binder.bindOrCreate("fanout", SinkProperties.class);
+            var strict = new NoUnboundElementsBindHandler(BindHandler.DEFAULT);
+            binder.bindOrCreate("fanout.console", Bindable.of(ConsoleProperties.class), strict);
+            binder.bindOrCreate("fanout.health", Bindable.of(HealthProperties.class), strict);
+            binder.bindOrCreate("fanout.metrics", Bindable.of(MetricsProperties.class), strict);
         });
+    }
+
+    /** Runs the blocks of each page in order, in a transaction that it rolls back. */
+    @Test
+    void the_sql_of_the_reference_and_the_recipes_runs_on_the_schema(TestDatabase database) throws Exception {
+        try (var fanout = Fanout.builder(PostgresStore.of(database.pool(2))).stream("assets", s -> s.entities("asset"))
+                .build()) {
+            fanout.start();
+        }
+        List<String> scripts = new ArrayList<>();
+        for (String page : pages("reference", "recipes")) {
+            if (PAGES_WITH_OWN_SQL_TEST.stream().noneMatch(page::endsWith)) {
+                scripts.add(String.join(";\n", texts(page, "sql")));
+            }
+        }
+
+        try (Connection connection = database.connect();
+                Statement statement = connection.createStatement()) {
+            connection.setAutoCommit(false);
+            assertThat(scripts)
+                    .filteredOn(script -> !script.isEmpty())
+                    .hasSizeGreaterThan(5)
+                    .allSatisfy(script -> {
+                        try {
+                            assertThatCode(() -> statement.execute("create role shop;" + script))
+                                    .doesNotThrowAnyException();
+                        } finally {
+                            connection.rollback();
+                        }
+                    });
+        }
     }
 
     @Test
@@ -118,17 +166,23 @@ class ShortExamplesTest {
         assertThat(database.column(definitions)).isEqualTo(migrated);
     }
 
-    /** Returns the blocks of a language in the guide, the reference and the recipes. */
+    /** Returns the blocks of a language in the README, the guide, the reference and the recipes. */
     private static List<String> blocks(String language) throws IOException {
-        List<String> blocks = new ArrayList<>();
-        for (String folder : List.of("guide", "reference", "recipes")) {
-            try (Stream<Path> pages = Files.list(Path.of("..", "..", folder))) {
-                for (Path page : pages.toList()) {
-                    blocks.addAll(texts("../" + folder + "/" + page.getFileName(), language));
-                }
-            }
+        List<String> blocks = new ArrayList<>(texts("../../README.md", language));
+        for (String page : pages("guide", "reference", "recipes")) {
+            blocks.addAll(texts(page, language));
         }
         return blocks;
+    }
+
+    private static List<String> pages(String... folders) throws IOException {
+        List<String> pages = new ArrayList<>();
+        for (String folder : folders) {
+            try (Stream<Path> files = Files.list(Path.of("..", "..", folder))) {
+                files.forEach(file -> pages.add("../" + folder + "/" + file.getFileName()));
+            }
+        }
+        return pages;
     }
 
     private static List<String> texts(String page, String language) throws IOException {
