@@ -14,7 +14,7 @@ import java.util.regex.Pattern;
  */
 record Block(String caption, String language, String text) {
 
-    private static final Pattern BLOCK = Pattern.compile("(.*)\n+```(\\w+)\n((?s:.*?))```");
+    private static final Pattern BLOCK = Pattern.compile("(?m)^(.*)\n+```(\\w+)\n((?s:.*?))```");
 
     static List<Block> of(String page) throws IOException {
         Path root = Path.of("").toAbsolutePath();
