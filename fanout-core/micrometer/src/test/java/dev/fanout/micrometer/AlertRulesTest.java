@@ -27,12 +27,14 @@ class AlertRulesTest {
 
     @Test
     void the_rules_are_valid() throws Exception {
-        assertThat(promtool("check", "alerts.yml")).containsPattern("SUCCESS: [1-9]\\d* rules found");
+        assertThat(promtool("check", "rules", "alerts.yml")).containsPattern("SUCCESS: [1-9]\\d* rules found");
     }
 
     @Test
     void the_rules_fire_when_the_test_cases_expect_it() throws Exception {
-        assertThat(promtool("test", "alerts-test.yml")).contains("SUCCESS").doesNotContain("WARNING");
+        assertThat(promtool("test", "rules", "alerts-test.yml"))
+                .contains("SUCCESS")
+                .doesNotContain("WARNING");
     }
 
     @Test
@@ -61,6 +63,53 @@ class AlertRulesTest {
                                 commands.stream().anyMatch(command -> (named + " ").startsWith(command + " "))));
     }
 
+    @Test
+    void the_manuals_configuration_loads_the_rules() throws Exception {
+        Files.copy(MONITORING.resolve("alerts.yml"), directory.resolve("alerts.yml"));
+        Path configuration = Files.writeString(directory.resolve("prometheus.yml"), block("rule_files"));
+
+        assertThat(promtool("check", "config", configuration.toString()))
+                .containsPattern("SUCCESS: [1-9]\\d* rules found");
+    }
+
+    @Test
+    void the_manuals_queries_find_each_failure_and_the_mean_duration() throws Exception {
+        String cases = """
+                tests:
+                  - interval: 1m
+                    input_series:
+                      - {series: fanout_severity, values: 1 2 0 stale}
+                      - {series: fanout_status_up, values: 1 1 0 stale}
+                    promql_expr_test:
+                      - {expr: '$page', eval_time: 0m}
+                      - {expr: '$page', eval_time: 1m, exp_samples: [{labels: fanout_severity, value: 2}]}
+                      - {expr: '$page', eval_time: 2m, exp_samples: [{labels: fanout_status_up, value: 0}]}
+                      - {expr: '$page', eval_time: 3m, exp_samples: [{labels: '{}', value: 1}]}
+                  - interval: 1m
+                    input_series:
+                      - {series: 'fanout_process_seconds_sum{$mail,fanout_outcome="applied"}', values: 0+1x10}
+                      - {series: 'fanout_process_seconds_count{$mail,fanout_outcome="applied"}', values: 0+4x10}
+                      - {series: 'fanout_process_seconds_sum{$mail,fanout_outcome="failed"}', values: 0+9x10}
+                      - {series: 'fanout_process_seconds_count{$mail,fanout_outcome="failed"}', values: 0+1x10}
+                    promql_expr_test:
+                      - {expr: '$mean', eval_time: 10m, exp_samples: [{labels: '{$mail}', value: 0.25}]}
+                """.replace("$mail", "messaging_consumer_group_name=\"mail\"")
+                .replace("$page", block("fanout_severity").replace('\n', ' '))
+                .replace("$mean", block("fanout_process_seconds_sum").replace('\n', ' '));
+        Path file = Files.writeString(directory.resolve("queries.yml"), cases);
+
+        assertThat(promtool("test", "rules", file.toString())).contains("SUCCESS");
+    }
+
+    /** Returns the block of monitoring.md that contains the text. */
+    private static String block(String text) throws Exception {
+        return find("(?s)```\\w*\n(.*?)```", Files.readString(MONITORING.resolveSibling("reference/monitoring.md")))
+                .stream()
+                .filter(block -> block.contains(text))
+                .findFirst()
+                .orElseThrow();
+    }
+
     private static List<String> find(String regex, String text) {
         return Pattern.compile(regex)
                 .matcher(text)
@@ -70,9 +119,9 @@ class AlertRulesTest {
     }
 
     /** Returns the output of a command that must succeed. */
-    private String promtool(String command, String file) throws Exception {
+    private String promtool(String command, String kind, String file) throws Exception {
         Path log = directory.resolve("promtool.log");
-        Process process = new ProcessBuilder(program(), command, "rules", file)
+        Process process = new ProcessBuilder(program(), command, kind, file)
                 .directory(MONITORING.toFile())
                 .redirectErrorStream(true)
                 .redirectOutput(log.toFile())

@@ -22,6 +22,7 @@ import dev.fanout.testkit.Drained;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.time.Duration;
@@ -31,7 +32,9 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.regex.Pattern;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -62,10 +65,23 @@ class RedisEngineTest {
 
     @BeforeEach
     void start(TestDatabase database, @TempDir Path directory) throws IOException {
-        server = new RedisServer(directory, "--appendonly", "yes", "--appendfsync", "always");
+        server = new RedisServer(directory, manualsSettings());
         client = Clients.single(server.port());
         database.reset();
         pool = database.pool(4);
+    }
+
+    /** Returns the manual's lines for redis.conf as options of the server. */
+    private static String[] manualsSettings() throws IOException {
+        return Pattern.compile("(?s)```text\n(appendonly .*?)```")
+                .matcher(Files.readString(Path.of("../../../docs/reference/redis.md")))
+                .results()
+                .findFirst()
+                .orElseThrow()
+                .group(1)
+                .lines()
+                .flatMap(line -> Stream.of(("--" + line).split(" ", -1)))
+                .toArray(String[]::new);
     }
 
     @AfterEach

@@ -19,9 +19,11 @@ import dev.fanout.testkit.Events;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.ProjectionContract;
 import dev.fanout.testkit.TestDatabase;
+import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.time.Duration;
@@ -143,17 +145,18 @@ class AssetGraphTest extends ProjectionContract {
     }
 
     @Test
-    void an_edge_joins_two_assets_only_while_both_exist() {
-        String fed = "MATCH (:Asset)-[:FEEDS]->(target:Asset) RETURN target.id";
+    void an_edge_joins_two_assets_only_while_both_exist() throws IOException {
+        String fed = Files.readString(Path.of("../../recipes/keep-a-graph-in-neo4j.md"))
+                .replaceFirst("(?s).*?```cypher\n(.*?)```.*", "$1");
         graph.apply(saved(PUMP, 1, "tank"));
         assertThat(query(fed)).isEmpty();
         graph.apply(saved(TANK, 1));
-        assertThat(query(fed)).containsExactly("tank");
+        assertThat(query(fed)).containsExactly("tank 1");
         graph.apply(tombstone(TANK, 2));
         graph.apply(saved(PUMP, 2, "tank"));
         assertThat(query(fed)).isEmpty();
         graph.apply(saved(TANK, 3));
-        assertThat(query(fed)).containsExactly("tank");
+        assertThat(query(fed)).containsExactly("tank 3");
     }
 
     @Test
