@@ -92,7 +92,7 @@ class ReadModelRemediesTest {
 
         assertThatThrownBy(() -> third.rebuilds().start("revenue"))
                 .isInstanceOf(StartRefusedException.class)
-                .hasMessageContainingAll("new child name", "fromHistory", "empty store", "detach 'revenue'");
+                .hasMessageContainingAll("order/o1 version 1", "parked discard revenue", "fanout rebuild revenue");
 
         third.close();
         Revenue renewed = new Revenue();
