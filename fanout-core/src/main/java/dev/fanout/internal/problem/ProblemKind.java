@@ -34,12 +34,11 @@ public enum ProblemKind {
             Remedy: Check the nodes' logs, and run `fanout doctor`."""),
     RELAY_LATE(Rule.WARNING, "Nothing is lost.", """
             Events wait in the outbox, but the relay is catching up, as after an import.
-            Remedy: If it lasts, run `fanout doctor`, or [add
-            lanes](scaling.md)."""),
+            Remedy: If it lasts, run `fanout doctor`. Give new streams [their own lane](scaling.md#publish-faster)."""),
     LISTEN_DOWN(Rule.WARNING, "Nothing is lost.", """
             Events arrive up to a second late, because this process has had no LISTEN connection for 30 s and polls
             instead (`Status.deaf()`). The database answers.
-            Remedy: Check [`direct(..)`](database.md#size-the-pool) and the connection limits."""),
+            Remedy: Check [`direct(..)`](database.md#connections-outside-the-pool) and the connection limits."""),
     UNOWNED(Rule.VARIES, "Nothing is lost.", """
             The child receives nothing, because no live node declares it, or the nodes have given it up, as after
             `Outcome.unknown`. `FanoutListener.unowned` reports it too.
@@ -65,7 +64,8 @@ public enum ProblemKind {
     STUCK(Rule.ERROR, "Nothing is lost.", """
             The lag does not fall, because the handler hangs or is too slow. The cause names a recent failure, if any.
             Remedy: Raise the `concurrency` if the problem advises that. Otherwise look for a hanging call in the
-            owner's thread dump, and run `fanout doctor`. If an event kills its process, fanout parks it within five deaths."""),
+            owner's thread dump, and run `fanout doctor`. If an event kills its process, fanout parks it within five deaths,
+            unless the handler has `strictOrder`."""),
     LATE(Rule.WARNING, "Nothing is lost.", """
             Events reach this child over 30 seconds late. That is normal after an import. The cause names a recent
             failure, if any.
@@ -180,9 +180,9 @@ public enum ProblemKind {
     BACKFILL_WAITING(Rule.WARNING, "The events wait in the history.", """
             A `fromHistory()` child receives nothing yet, or a stream does not yet get the events that it
             [includes](../recipes/add-a-read-model.md#during-the-deploy).
-            Remedy: Finish the rollout, and let running rebuilds end."""),
+            Remedy: Finish the rollout, and let running rebuilds end. If the cause names a command, run it."""),
     REBUILD_FAILING(Rule.VARIES, "No event is lost.", """
-            A rebuild fails and retries. It is an error if the reset or backfill is stuck.
+            A rebuild fails and retries. It is an error if the reset fails or the backfill is stuck.
             Remedy: Fix the cause, give up the event that it names, or run `fanout rebuild --cancel CHILD`. A
             [failing reset](rebuild.md#when-the-reset-fails) stops delivery, and cannot be cancelled if events were parked."""),
     REBUILD_STALLED(Rule.WARNING, "No event is lost.", """
@@ -319,7 +319,7 @@ public enum ProblemKind {
     DOCUMENT_FAILED(Rule.ERROR, "No rows are lost.", """
             A document is too large or too slow, has a duplicate id, or makes the query fail. It keeps its previous
             content, and the others continue.
-            Remedy: Correct the rows or the query. fanout retries on its next change, and every 5 seconds to 20
+            Remedy: Correct the rows or the query. fanout retries on its next change, and every 5 seconds to 21
             minutes. `fanout documents refresh NAME ID...` retries at once."""),
     DOCUMENT_DELETIONS(Rule.ERROR, "The held deletions have not run.", """
             A refresh would delete many documents. It holds them back, because the query may be wrong.
@@ -406,11 +406,11 @@ public enum ProblemKind {
             has filtered those of a second service that used its name.
             Remedy: Deploy a release that accepts them, and fanout requeues them. `fanout resolve` drops them."""),
     NAME_CONFLICT(Rule.ERROR, "A handler may lose events.", """
-            Running processes declare [different handlers with one name](changing-streams.md#use-a-name-in-one-service).
+            Running processes declare [different handlers with one name](changing-streams.md#use-a-name-in-one-service), or another application used it first.
             Remedy: Rename the handler that was added last, or finish the rollout."""),
     HANDLER_DETACHED(Rule.ERROR, "It may lose events.", """
             A running process declares a `@FanoutHandler` that was detached or renamed.
-            Remedy: Call `children().attach(name)` in that process, or rename or remove the handler."""),
+            Remedy: After a detach, call `children().attach(name)` in that process. Otherwise rename or remove the handler."""),
     EVENTS_NOT_ROUTED(Rule.ERROR, "Only this stream's readers lose them.", """
             A `@FanoutHandler` or a stream has missed events that went [only to other
             streams](changing-streams.md#add-or-remove-an-entity-type). A rebuild does not replay them. The publisher selects its own
@@ -426,7 +426,7 @@ public enum ProblemKind {
             Remedy: Check for missed events. Upgrade all processes, and do not `register` a declared instance. Then
             run `fanout resolve`."""),
     HISTORY_NOT_PRUNED(Rule.WARNING, "Nothing is lost.", """
-            The history grows, because expired entities wait for an index.
+            The table `entity` grows, because the entities of expired events without an id wait for an index.
             Remedy: Create the index that the problem names.""");
 
     /** The cause of {@link #UNOWNED} for a child that may be obsolete. */

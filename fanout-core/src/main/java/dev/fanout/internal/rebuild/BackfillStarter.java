@@ -142,7 +142,7 @@ public final class BackfillStarter<T> implements Worker {
                         ProblemKind.BACKFILL_WAITING.problem(
                                 subject,
                                 cause,
-                                "Finish the rollout and the running rebuilds, and fanout continues by itself."),
+                                "Finish the rollout and the running rebuilds. If the cause names a command, run it."),
                         REPORT_FOR));
     }
 
