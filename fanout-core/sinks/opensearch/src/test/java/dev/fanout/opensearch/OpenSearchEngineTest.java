@@ -419,7 +419,7 @@ class OpenSearchEngineTest {
                 .build();
         engines.add(fanout);
         assertThatThrownBy(() -> fanout.rebuilds().start(CHILD))
-                .hasMessageContainingAll("another database", "fanout.index-prefix", "FORCE");
+                .hasMessageContainingAll("another database", "fanout.index-prefix", "rebuild --force");
         fanout.start();
         awaitProblem("foreign_store");
         assertThatThrownBy(() -> fanout.rebuilds().start(CHILD, Rebuilds.Option.BESIDE))

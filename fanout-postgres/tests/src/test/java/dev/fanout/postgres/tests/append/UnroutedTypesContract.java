@@ -57,16 +57,13 @@ abstract class UnroutedTypesContract<T> {
     @Test
     void a_report_keeps_the_type_and_the_stream_that_another_process_reported() throws Exception {
         save(startBoth(), "order");
-        assertThat(awaitReport("order").cause())
-                .isEqualTo("stream 'billing' lacks events of the entity type 'order', which another process appended"
-                        + " only to other streams. A rebuild does not replay them");
+        assertThat(awaitReport("order").cause()).isEqualTo("stream 'billing' lacks events of the entity type 'order'");
 
         save(started(shop()), "customer");
 
         Problem both = awaitReport("customer");
         assertThat(both.cause())
-                .startsWith(
-                        "stream 'billing' lacks events of the entity type 'customer' and the entity type 'order', which");
+                .isEqualTo("stream 'billing' lacks events of the entity type 'customer' and the entity type 'order'");
         assertThat(both.remedy()).contains("including(\"customers\", \"orders\")");
     }
 
