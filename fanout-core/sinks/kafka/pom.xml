@@ -113,6 +113,13 @@
       <version>${spring-boot.version}</version>
       <scope>test</scope>
     </dependency>
+    <!-- The starter orders its migration among Boot's database initializers. -->
+    <dependency>
+      <groupId>org.springframework.boot</groupId>
+      <artifactId>spring-boot-sql</artifactId>
+      <version>${spring-boot.version}</version>
+      <scope>test</scope>
+    </dependency>
     <!-- Tests the sink with Boot's connection settings. -->
     <dependency>
       <groupId>org.springframework.boot</groupId>
