@@ -75,7 +75,7 @@ final class ConnectionSettings {
     }
 
     /**
-     * The JDK hides a socket's trust manager, but the client's trust-all modes also omit the host name check. The sink
+     * The JDK hides a socket's trust manager, but some trust-all modes also omit the host name check. The sink
      * therefore refuses such a socket: if it added the check, it would accept any certificate that names the host.
      */
     private static boolean skipsHostNameCheck(Socket socket) {

@@ -88,16 +88,24 @@ class RabbitConnectionTest {
     /** Whether these set-ups verify the certificate depends on the client's version. */
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void a_bare_uri_or_disabled_validation_never_accepts_an_untrusted_certificate(boolean boot) throws Exception {
+    void a_bare_uri_never_accepts_an_untrusted_certificate(boolean boot) throws Exception {
         String uri = "amqps://" + Broker.HOST + ":" + broker.tlsPort;
         ConnectionFactory factory = new ConnectionFactory();
         factory.setUri(uri);
         try (RabbitSink sink = boot
-                ? springSink(Map.of(
-                        "spring.rabbitmq.addresses", uri, "spring.rabbitmq.ssl.validate-server-certificate", false))
+                ? springSink(Map.of("spring.rabbitmq.addresses", uri))
                 : RabbitSink.builder(factory, "shop").build()) {
             assertRefusedOrRejected(sink, "certification path");
         }
+    }
+
+    /** Spring then trusts any certificate, which the sink cannot see. */
+    @Test
+    void disabled_validation_never_accepts_a_wrong_host_name() throws Exception {
+        String uri = "amqps://" + WRONG_HOST + ":" + broker.tlsPort;
+        RabbitSink sink = springSink(
+                Map.of("spring.rabbitmq.addresses", uri, "spring.rabbitmq.ssl.validate-server-certificate", false));
+        assertRefusedOrRejected(sink, "matching " + WRONG_HOST);
     }
 
     /** Spring Boot 3.5 omits the host name check for an SSL bundle. Newer clients add it themselves. */
