@@ -103,6 +103,7 @@ class ConsequencesTest {
             remote.setPassword(database.password());
             Fanout<Connection> other = start(withMail(remote));
             eventually(() -> other.inspect().nodes().size() == 2);
+            eventually(() -> database.number("select count(*) from fanout.attachment where drop_behind") == 1);
             network.refuse();
             network.cut();
 
