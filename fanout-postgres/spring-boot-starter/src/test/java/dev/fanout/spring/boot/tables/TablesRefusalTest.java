@@ -186,18 +186,16 @@ class TablesRefusalTest {
             limited.start();
             assertThatThrownBy(limited::startRebuild)
                     .hasMessageContainingAll(
-                            "row security on sale",
-                            "lacks DELETE on sale",
-                            "lacks USAGE on the sequence",
-                            "grant CREATE");
+                            "row security on sale", "lacks DELETE on sale", "lacks USAGE on the sequence");
             assertThatThrownBy(() -> limited.startRebuild(Option.IN_PLACE))
                     .hasMessageContaining("lacks TRUNCATE on sale");
+            database.execute("alter table sale disable row level security");
+            assertThatThrownBy(limited::startRebuild).hasMessageContaining("grant CREATE");
 
             database.execute("""
                     grant delete on sale, revenue to %1$s;
                     grant usage on sale_no_seq to %1$s;
-                    grant create on database %2$s to %1$s;
-                    alter table sale disable row level security
+                    grant create on database %2$s to %1$s
                     """.formatted(role, database.name()));
             limited.model.price = 2;
             limited.rebuild();
