@@ -132,8 +132,9 @@ class HandlerExamplesTest {
         try (var application =
                 application(Invoices.class, Renderer.class, Reviews.class).run()) {
             publish(application, ADA);
+            await().atMost(PATIENCE)
+                    .untilAsserted(() -> assertThat(remote.calls).containsExactly("render 7"));
             drain(application);
-            assertThat(remote.calls).containsExactly("render 7");
 
             String due = "select payload ->> 'id' from fanout.event where type = 'review.due'";
             TestTime.advance(Duration.ofHours(71), application.getBean(Fanout.class));
