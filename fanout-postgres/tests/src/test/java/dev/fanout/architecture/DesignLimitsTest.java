@@ -20,7 +20,7 @@ class DesignLimitsTest {
 
     private static final int MAX_TABLES = 72;
     private static final int MAX_PROBLEM_KINDS = 93;
-    private static final int MAX_STORE_METHODS = 341;
+    private static final int MAX_STORE_METHODS = 340;
 
     private static final Pattern TABLE_STATEMENT = Pattern.compile(
             "(?im)^\\s*(create|drop) (?:unlogged )?table (?:if (?:not )?exists )?\"?fanout\"?\\.\"?(\\w+)");
