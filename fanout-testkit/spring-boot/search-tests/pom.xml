@@ -152,6 +152,8 @@
       </activation>
       <properties>
         <sample.excluded>**/TypedSearch.java</sample.excluded>
+        <!-- Spring Data OpenSearch loads OpenSearch 3.5, which asserts the Lucene that it is built for. -->
+        <lucene.version>10.3.2</lucene.version>
       </properties>
       <dependencyManagement>
         <dependencies>
