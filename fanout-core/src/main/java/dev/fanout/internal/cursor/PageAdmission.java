@@ -133,6 +133,7 @@ record PageAdmission(
             String tenant = SkippedRecords.tenantOf(record);
             window.typesRead().add(record);
             if (skipped.skipIfCovered(record)) {
+                countSkipped(record);
                 continue;
             }
             if (retryTracker.holdsTenant(tenant, record.position())) {
@@ -157,9 +158,18 @@ record PageAdmission(
             } else {
                 chosen.add(record);
                 bytes -= record.size();
+                continue;
             }
+            countSkipped(record);
         }
         return page.getLast().position() + 1;
+    }
+
+    /** A skipped record may be the only one that shows a join, and later events MUST NOT have passed it when it is admitted. */
+    private void countSkipped(LogRecord record) {
+        if (filter.childFilter().passesType(filter.upcasters().finalType(record.event()))) {
+            window.typesAccepted().add(record);
+        }
     }
 
     /**

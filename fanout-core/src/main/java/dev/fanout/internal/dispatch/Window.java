@@ -82,7 +82,7 @@ public final class Window {
         return read;
     }
 
-    /** Returns the entity types of the events that have passed the filter. */
+    /** Returns the entity types of the events that have passed the filter, and of the skipped ones whose type it accepts. */
     public EntityTypes typesAccepted() {
         return accepted;
     }

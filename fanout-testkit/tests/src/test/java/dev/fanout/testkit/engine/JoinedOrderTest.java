@@ -146,6 +146,43 @@ class JoinedOrderTest extends VirtualScene {
         assertThat(seen()).hasSize(403).endsWith("p1", "o-late");
     }
 
+    /** The event types suggest one entity type, and the reader skips the only event of another with its tenant's import. */
+    @ParameterizedTest
+    @Tag("core")
+    @CsvSource({"default, bolt", "acme, default"})
+    void an_order_waits_for_a_price_that_the_reader_has_skipped(String importing, String other) {
+        startSlowWithImport(importing);
+        append(Append.to(new EntityRef(importing, "product", "p1")).event("order.priced", null));
+        send(other, "o-late");
+        time.pass(MINUTE.multipliedBy(3));
+
+        assertThat(seen()).hasSize(402).endsWith("p1", "o-late");
+    }
+
+    @Test
+    void tenants_still_take_turns_if_the_filter_rejects_the_skipped_event_of_another_type() {
+        startSlowWithImport(DEFAULT);
+        send(DEFAULT, "p1");
+        send("bolt", "o-late");
+        time.pass(MINUTE.multipliedBy(3));
+
+        assertThat(seen()).hasSize(401).containsSubsequence("o-late", "o200");
+    }
+
+    private void startSlowWithImport(String tenant) {
+        settings = settings.slabRecords(64);
+        start(child -> child.filter(Filter.type("order.*")));
+        failure = _ -> {
+            time.pass(Duration.ofMillis(200));
+            return null;
+        };
+        fanout.children().pause(CHILD);
+        time.pass(MINUTE);
+        send("carl", "o-first");
+        send(tenant, ids("o", 399));
+        fanout.children().resume(CHILD);
+    }
+
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void orders_that_pass_a_price_that_an_earlier_process_has_parked_leave_the_warning(boolean includes) {

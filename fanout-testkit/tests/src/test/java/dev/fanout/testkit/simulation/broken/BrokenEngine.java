@@ -122,6 +122,13 @@ enum BrokenEngine {
             "false",
             Use.APPEND_ORDER),
 
+    SKIPPED_TYPE_IGNORED(
+            "tenants take turns although the reader has skipped an event of a second entity type",
+            "dev.fanout.internal.cursor.PageAdmission",
+            "window.typesAccepted().add(record);",
+            "",
+            Use.APPEND_ORDER),
+
     PARKED_TYPE_FORGOTTEN(
             "a new owner ignores parked events if the child's filter suggests one entity type",
             "dev.fanout.internal.cursor.OrderMonitor",
