@@ -155,6 +155,18 @@ class SchedulesPageTest {
     }
 
     @Test
+    void the_pauses_of_a_failing_run_stay_within_a_minute() {
+        doThrow(new IllegalStateException("no template")).when(reports).write(any());
+        fanout.advanceTime(Duration.ofHours(8));
+
+        for (int minute = 0; minute < 30; minute++) {
+            clearInvocations(reports);
+            fanout.advanceTime(Duration.ofMinutes(1));
+            assertThat(dueTimes()).as("calls in minute %d", minute).isNotEmpty();
+        }
+    }
+
+    @Test
     void the_schedule_continues_after_its_tenant_is_erased() {
         fanout.advanceTime(Duration.ofDays(1));
         engine.eraseTenant(EntityRef.DEFAULT_TENANT);

@@ -12,6 +12,7 @@ import dev.fanout.Inspector;
 import dev.fanout.Queue;
 import dev.fanout.Status;
 import dev.fanout.internal.bridge.Schedules;
+import dev.fanout.internal.store.StoredCauses;
 import dev.fanout.spring.boot.FanoutEvent;
 import dev.fanout.spring.boot.FanoutHandler;
 import dev.fanout.spring.boot.FanoutScheduled;
@@ -70,6 +71,14 @@ class SchedulesTest {
         @FanoutScheduled(name = "cleanup", cron = "* * * * * *")
         void run() {
             jdbc.update("insert into seen values ('cleanup')");
+        }
+    }
+
+    record Failing(JdbcTemplate jdbc) {
+        @FanoutScheduled(name = "report", cron = "${cron}")
+        void write() {
+            jdbc.update("insert into seen values ('failure')");
+            throw new IllegalStateException("no template");
         }
     }
 
@@ -180,16 +189,34 @@ class SchedulesTest {
             var _ = queue.claim("report", 1, Duration.ofMillis(1));
             return !queue.dead("report", 1).isEmpty();
         });
-        database.execute("truncate report");
+        database.execute("update fanout.queue_held set held_at = held_at - interval '1 hour'");
+
+        start(inHours(6), "--fanout.retry-schedule=1s");
+        fireTimer();
+
+        awaitRuns(1);
+        assertThat(queue.dead("report", 2)).singleElement().satisfies(dead -> {
+            assertThat(dead.cause()).isEqualTo(StoredCauses.LEASE_EXPIRED);
+            assertThat(dead.item().attempt()).isEqualTo(5);
+        });
+        assertThat(runs()).hasSize(1);
+    }
+
+    @Test
+    void a_crash_repeats_a_run_that_has_thrown_five_times() {
+        run(List.of(Failing.class), inHours(6), "--fanout.retry-backoff=50ms");
+        fireTimer();
+        await().atMost(PATIENCE).until(() -> database.number("select count(*) from seen") >= 5);
+        stopAll();
+        Queue queue = run(List.of(Report.class), inHours(6), "--name=other").queue(Schedules.QUEUE);
+        await().atMost(PATIENCE)
+                .until(() -> !queue.claim("report", 1, Duration.ofMillis(1)).isEmpty());
 
         start(inHours(6));
 
-        await().atMost(PATIENCE)
-                .until(() -> queue.dead("report", 1).stream()
-                        .anyMatch(dead -> dead.cause().contains("keeps losing its process")));
-        assertThat(runs()).isEmpty();
-        fireTimer();
-        awaitRuns(1);
+        await().atMost(PATIENCE).until(() -> queue.depths(2).stream().allMatch(depth -> depth.items() == 0));
+        assertThat(queue.dead("report", 1)).isEmpty();
+        assertThat(runs()).hasSize(1);
     }
 
     @Test

@@ -64,9 +64,7 @@ record ScheduleDefinition(DeclaredBean bean, InvocableMethod method, String name
                 .retention(Duration.ofDays(1))
                 .history(HistoryPolicy.window(Duration.ofDays(7)));
         EngineAccess.of(builder).beforeBuild((streams, _) -> streams.put(stream.name(), stream));
-        // The last interval bounds how long a failing run delays the next one.
-        builder.child(
-                Schedules.QUEUE,
-                child -> child.of(stream.name()).queue().retrySchedule(Duration.ofSeconds(5), Duration.ofSeconds(30)));
+        // A retry schedule would requeue a run that has died of expired leases, and let it kill processes without end.
+        builder.child(Schedules.QUEUE, child -> child.of(stream.name()).queue().inheritRetrySchedule(false));
     }
 }

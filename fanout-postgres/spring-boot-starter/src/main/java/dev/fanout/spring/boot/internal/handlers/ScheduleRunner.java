@@ -19,7 +19,6 @@ import dev.fanout.internal.bridge.EngineAccess;
 import dev.fanout.internal.bridge.Schedules;
 import dev.fanout.internal.problem.ProblemKind;
 import dev.fanout.internal.runtime.SanitizingLogger;
-import dev.fanout.internal.store.StoredCauses;
 import dev.fanout.internal.store.Timers;
 import java.time.Duration;
 import java.time.Instant;
@@ -121,11 +120,6 @@ final class ScheduleRunner<T> {
         setTimer();
         if (!isOn() && event.type().equals(Schedules.DUE)) {
             return Outcome.skip("the schedule is switched off");
-        }
-        // The queue's retry schedule would let a run kill processes without end.
-        Optional<String> cause = fanout.queue(Schedules.QUEUE).status(name).map(Queue.InstanceStatus::lastFailure);
-        if (item.attempt() > 5 && cause.orElse("").startsWith(StoredCauses.LEASE_EXPIRED)) {
-            return Outcome.park("the run keeps losing its process");
         }
         try {
             method.run(target, Schedules.dueAt(event));
