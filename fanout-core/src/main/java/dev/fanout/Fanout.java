@@ -755,8 +755,8 @@ public final class Fanout<T> implements AutoCloseable {
      * deletion or a tombstone rejects it.
      *
      * <p>Commits in its own transactions, and waits for the entity's lock as an append does. This process need not
-     * declare or run anything. Other processes drop their cached events within seconds; a delivery that is already
-     * running is followed by the tombstone. Repeating the call is harmless, and a later append recreates the entity.
+     * declare or run anything. Other processes drop their cached events within seconds; a running delivery or an already claimed
+     * queue item is followed by the tombstone. Repeating the call is harmless, and a later append recreates the entity.
      *
      * <p>If fanout cannot know whether a child has received the entity, it sends the tombstones as a precaution, unless
      * the event types of the child's current and earlier filters rule the entity out. This can happen after a late

@@ -69,6 +69,7 @@ final class JobCluster implements AutoCloseable {
 
     final List<Call> calls = new ArrayList<>();
     final List<String> violations = new ArrayList<>();
+    final Fanout<MemoryTransaction> api;
     final Queue queue;
 
     Function<Job, Duration> callTime = _ -> Duration.ofMillis(1);
@@ -91,7 +92,6 @@ final class JobCluster implements AutoCloseable {
     private final MemoryDatabase database;
     private final Settings settings;
     private final int inFlight;
-    private final Fanout<MemoryTransaction> api;
     private final Set<Job> done = new HashSet<>();
     private final Map<Job, Success> successes = new HashMap<>();
     private final Map<String, Replica> running = new HashMap<>();

@@ -8,6 +8,7 @@ import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.fanout.EntityRef;
+import dev.fanout.Event;
 import dev.fanout.Outcome;
 import dev.fanout.Settings;
 import dev.fanout.testkit.simulation.JobCluster.Call;
@@ -286,6 +287,30 @@ class ClaimAheadTest {
             assertThat(cluster.passUntil(ofMinutes(1), () -> unerased.contains("e1499")))
                     .isTrue();
             assertThat(unerased).doesNotContain(claimed);
+        }
+    }
+
+    @Test
+    void a_tombstone_follows_a_job_that_was_claimed_ahead_before_another_process_erased_it() {
+        try (JobCluster cluster = cluster(THREADS)) {
+            List<Event> handled = new ArrayList<>();
+            cluster.outcome = item -> {
+                handled.add(item.event());
+                return Outcome.applied();
+            };
+            cluster.enqueue(1_500, ClaimAheadTest::distinct);
+            Replica replica = cluster.start(THREADS);
+            assertThat(cluster.passUntil(ofMinutes(1), () -> replica.ahead() > 100))
+                    .isTrue();
+            EntityRef claimed = EntityRef.of("asset", "e" + (cluster.calls.size() + 90));
+
+            assertThat(cluster.api.erase(claimed)).isTrue();
+
+            cluster.pass(ofSeconds(10));
+            assertThat(handled)
+                    .filteredOn(event -> event.entity().equals(claimed))
+                    .map(Event::erased)
+                    .containsExactly(false, true);
         }
     }
 
