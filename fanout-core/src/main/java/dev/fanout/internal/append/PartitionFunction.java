@@ -10,11 +10,6 @@ public final class PartitionFunction {
 
     private PartitionFunction() {}
 
-    /** Returns an entity's partition, from 0 to {@code partitions - 1}. */
-    public static int partition(EntityRef entity, int partitions) {
-        return (int) Long.remainderUnsigned(hash(entity), partitions);
-    }
-
     /** Returns an entity's partition in the stream's current partition set. */
     public static int partition(EntityRef entity, Layout.Stream stream) {
         return stream.partition(entity, stream.currentSet());

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.bridge;
 
-import dev.fanout.internal.store.StoredCauses;
 import java.time.Instant;
 import java.util.Optional;
 
@@ -14,13 +13,6 @@ import java.util.Optional;
  * @param stage how far fanout has got with the entity
  */
 public record ParkedOutlook(String describe, Optional<Instant> nextRetryAt, String warning, Stage stage) {
-
-    /** Returns whether a stored cause is an exception's. The cause of {@code Outcome.park} has no frames and no cause chain. */
-    public static boolean isException(String cause) {
-        return cause.contains(StoredCauses.FRAME)
-                || cause.contains(StoredCauses.CAUSED_BY)
-                || cause.contains(StoredCauses.TRANSIENT_RULE);
-    }
 
     /** How far fanout has got with a parked entity. */
     public enum Stage {

@@ -102,11 +102,6 @@ public final class Jackson2Codec implements Codec, BoundedEncoder, MemberEncoder
         }
     }
 
-    /** Creates a codec that writes what the application's mapper writes. */
-    public Jackson2Codec(ObjectMapper mapper) {
-        this(mapper, true, false);
-    }
-
     private Jackson2Codec(ObjectMapper mapper, boolean keepOffsets, boolean keepValues) {
         Codecs.requireJson(mapper, mapper.getFactory().getFormatName());
         if (keepValues

@@ -65,11 +65,6 @@ public final class Jackson3Codec implements Codec, BoundedEncoder, MemberEncoder
         return new Jackson3Codec((ObjectMapper) mapper, keepOffsets, keepValues);
     }
 
-    /** Creates a codec that writes what the application's mapper writes. */
-    public Jackson3Codec(ObjectMapper mapper) {
-        this(mapper, true, false);
-    }
-
     private Jackson3Codec(ObjectMapper mapper, boolean keepOffsets, boolean keepValues) {
         Codecs.requireJson(mapper, mapper.tokenStreamFactory().getFormatName());
         var copy = mapper.rebuild();

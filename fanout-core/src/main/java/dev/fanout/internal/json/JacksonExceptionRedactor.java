@@ -62,12 +62,7 @@ public final class JacksonExceptionRedactor {
 
     /** Returns whether an exception belongs to Jackson 2 or 3. */
     public static boolean isJackson(Throwable failure) {
-        for (Class<?> type = failure.getClass(); type != null; type = type.getSuperclass()) {
-            if (ROOT_CLASSES.contains(type.getName())) {
-                return true;
-            }
-        }
-        return false;
+        return ROOT_CLASSES.stream().anyMatch(root -> Codecs.isSubclass(failure.getClass(), root));
     }
 
     /**

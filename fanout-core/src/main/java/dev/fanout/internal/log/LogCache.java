@@ -119,19 +119,11 @@ public final class LogCache {
     }
 
     /**
-     * Caches the records that the local relay published, and notifies the readers.
+     * Caches the records that the local relay published, and notifies the readers. Omits the records if the cache was cleared
+     * since they were read: they may have been erased meanwhile.
      *
      * @param tail the position after the last record
      * @param records the records; empty if the relay did not read them back
-     */
-    public void published(StreamPartition at, long tail, List<LogRecord> records) {
-        published(at, tail, records, clearCount(), null);
-    }
-
-    /**
-     * As {@link #published(StreamPartition, long, List)}, but omits the records if the cache was cleared since they were
-     * read: they may have been erased meanwhile.
-     *
      * @param asOf the value of {@link #clearCount} before the records were read
      * @param run identifies a series of publications, each of which verified that the log still held the earlier ones
      */

@@ -538,11 +538,6 @@ public enum ProblemKind {
         return STORE_DOWN.is(problem) || HANDLER_FAILING.is(problem);
     }
 
-    /** Returns the severity, or the lower one if it varies. */
-    public Severity severity() {
-        return rule.lowest;
-    }
-
     /** Returns the severity, given whether data is known to be stuck or wrong. Most kinds have only one. */
     public Severity severity(boolean affectsData) {
         return rule == Rule.VARIES && affectsData ? Severity.ERROR : rule.lowest;

@@ -33,10 +33,6 @@ public interface FailureFacts {
      */
     record FailedEvent(EntityRef entity, String type, long version, Duration retryIn, boolean suspect, boolean holds) {
 
-        public FailedEvent(EntityRef entity, String type, long version, Duration retryIn, boolean suspect) {
-            this(entity, type, version, retryIn, suspect, false);
-        }
-
         /** Returns whether the event holds its partition or its tenant, and probably does so until an operator acts. */
         public boolean needsOperator() {
             return holds && suspect;

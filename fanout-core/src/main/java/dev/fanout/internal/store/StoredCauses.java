@@ -66,15 +66,10 @@ public final class StoredCauses {
     /** Precedes the SQLSTATE in a document's error. The documents module recognizes timeouts and lock conflicts by it. */
     public static final String SQL_STATE = " (SQLSTATE ";
 
-    private static final Pattern FINDINGS = Pattern.compile(DRILL_FINDINGS.replace("%,d", "[0-9,]+"));
     private static final String DROP_FAILED = "copy %s can't be dropped: ";
     private static final Pattern FAILED_DROP = Pattern.compile(DROP_FAILED.replace("%s", "\\d+"));
 
     private StoredCauses() {}
-
-    public static boolean isDrillFindings(String cause) {
-        return FINDINGS.matcher(cause).lookingAt();
-    }
 
     /** Returns the cause of a rebuild that is retrying to drop a generation. */
     public static String dropFailed(int generation, String failure) {

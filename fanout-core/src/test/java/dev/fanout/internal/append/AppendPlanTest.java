@@ -73,7 +73,11 @@ class AppendPlanTest {
         assertThat(routingTable.of(append).names()).containsExactlyInAnyOrder("assets", "everything");
         assertThat(routingTable.of(append).routes(append.entity()))
                 .containsExactly(
-                        new Route(0, 11, PartitionFunction.partition(EntityRef.of("asset", "1"), 4), null),
+                        new Route(
+                                0,
+                                11,
+                                (int) Long.remainderUnsigned(PartitionFunction.hash(EntityRef.of("asset", "1")), 4),
+                                null),
                         new Route(0, 12, 0, null));
     }
 

@@ -36,7 +36,7 @@ class PartitionFunctionTest {
 
         assertThat(PartitionFunction.hash(entity)).isEqualTo(Long.parseUnsignedLong(entityHash, 16));
         assertThat(Layout.Stream.hash(entity, Partitioner.TENANT)).isEqualTo(Long.parseUnsignedLong(tenantHash, 16));
-        assertThat(PartitionFunction.partition(entity, partitions)).isEqualTo(byEntity);
+        assertThat(PartitionFunction.partition(entity, byEntity(partitions))).isEqualTo(byEntity);
         assertThat(PartitionFunction.partition(entity, tenants)).isEqualTo(byTenant);
     }
 
@@ -53,7 +53,7 @@ class PartitionFunctionTest {
         for (int partitions : new int[] {2, 3, 4, 7, 16, 64}) {
             int[] counts = new int[partitions];
             for (int i = 0; i < 1_000 * partitions; i++) {
-                counts[PartitionFunction.partition(EntityRef.of("asset", Integer.toString(i)), partitions)]++;
+                counts[PartitionFunction.partition(EntityRef.of("asset", Integer.toString(i)), byEntity(partitions))]++;
             }
             assertThat(IntStream.of(counts)).as("%d partitions", partitions).allMatch(n -> n > 850 && n < 1_150);
         }
@@ -65,10 +65,14 @@ class PartitionFunctionTest {
             EntityRef entity = EntityRef.of("asset", letters(random));
             int partitions = Randomly.between(random, 1, 1024);
 
-            assertThat(PartitionFunction.partition(entity, partitions))
+            assertThat(PartitionFunction.partition(entity, byEntity(partitions)))
                     .isBetween(0, partitions - 1)
-                    .isEqualTo(PartitionFunction.partition(entity, partitions));
+                    .isEqualTo(PartitionFunction.partition(entity, byEntity(partitions)));
         });
+    }
+
+    private static Layout.Stream byEntity(int partitions) {
+        return new Layout.Stream(1, "assets", Set.of(), partitions, 0, Partitioner.ENTITY, Duration.ofDays(7));
     }
 
     private static String letters(Random random) {

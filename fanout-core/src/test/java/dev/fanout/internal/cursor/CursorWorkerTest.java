@@ -61,7 +61,12 @@ class CursorWorkerTest {
         int reads = log.reads;
 
         for (long position = 0; position < 20; position++) {
-            logCache.published(CursorWorkerFixture.PARTITION, position + 1, List.of(record(position, 1, position + 1)));
+            logCache.published(
+                    CursorWorkerFixture.PARTITION,
+                    position + 1,
+                    List.of(record(position, 1, position + 1)),
+                    logCache.clearCount(),
+                    null);
             platform.settle();
         }
 
@@ -207,7 +212,7 @@ class CursorWorkerTest {
     @Test
     void a_read_that_failed_is_not_taken_for_the_end_of_the_log() {
         start();
-        logCache.published(CursorWorkerFixture.PARTITION, 0, List.of());
+        logCache.published(CursorWorkerFixture.PARTITION, 0, List.of(), logCache.clearCount(), null);
         log.add(1);
         log.down = true;
         logCache.onAllLogsAdvanced();

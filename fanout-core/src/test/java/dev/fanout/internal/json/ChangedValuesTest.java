@@ -123,10 +123,10 @@ class ChangedValuesTest {
         return List.of(
                 new Jackson2Codec(),
                 new Jackson3Codec(),
-                new Jackson2Codec(new ObjectMapper()
+                Codec.jackson2(new ObjectMapper()
                         .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
                         .setDefaultPropertyInclusion(JsonInclude.Include.NON_NULL)),
-                new Jackson3Codec(JsonMapper.builder()
+                Codec.jackson3(JsonMapper.builder()
                         .changeDefaultPropertyInclusion(any -> any.withValueInclusion(JsonInclude.Include.NON_NULL))
                         .build()));
     }
@@ -175,7 +175,7 @@ class ChangedValuesTest {
 
     @Test
     void jackson_2_refuses_a_shared_label_if_it_writes_labels() {
-        Codec codec = new Jackson2Codec(new ObjectMapper()
+        Codec codec = Codec.jackson2(new ObjectMapper()
                 .enable(SerializationFeature.WRITE_ENUMS_USING_TO_STRING)
                 .enable(DeserializationFeature.READ_ENUMS_USING_TO_STRING));
 

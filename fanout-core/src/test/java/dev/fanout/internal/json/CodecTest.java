@@ -143,12 +143,12 @@ class CodecTest {
 
     @Test
     void a_lenient_mapper_of_the_application_makes_nothing_json_that_is_not() {
-        Codec lenient2 = new Jackson2Codec(com.fasterxml.jackson.databind.json.JsonMapper.builder()
+        Codec lenient2 = Codec.jackson2(com.fasterxml.jackson.databind.json.JsonMapper.builder()
                 .enable(JsonReadFeature.ALLOW_JAVA_COMMENTS, JsonReadFeature.ALLOW_SINGLE_QUOTES)
                 .enable(JsonReadFeature.ALLOW_NON_NUMERIC_NUMBERS)
                 .disable(JsonWriteFeature.WRITE_NAN_AS_STRINGS)
                 .build());
-        Codec lenient3 = new Jackson3Codec(tools.jackson.databind.json.JsonMapper.builder()
+        Codec lenient3 = Codec.jackson3(tools.jackson.databind.json.JsonMapper.builder()
                 .enable(tools.jackson.core.json.JsonReadFeature.ALLOW_JAVA_COMMENTS)
                 .enable(tools.jackson.core.json.JsonReadFeature.ALLOW_SINGLE_QUOTES)
                 .enable(tools.jackson.core.json.JsonReadFeature.ALLOW_NON_NUMERIC_NUMBERS)
@@ -163,7 +163,7 @@ class CodecTest {
 
     @Test
     void a_mapper_that_reads_less_is_given_less_to_read() {
-        Codec narrow2 = new Jackson2Codec(
+        Codec narrow2 = Codec.jackson2(
                 com.fasterxml.jackson.databind.json.JsonMapper.builder(com.fasterxml.jackson.core.JsonFactory.builder()
                                 .streamReadConstraints(com.fasterxml.jackson.core.StreamReadConstraints.builder()
                                         .maxNestingDepth(3)
@@ -173,7 +173,7 @@ class CodecTest {
                                         .build())
                                 .build())
                         .build());
-        Codec narrow3 = new Jackson3Codec(
+        Codec narrow3 = Codec.jackson3(
                 tools.jackson.databind.json.JsonMapper.builder(tools.jackson.core.json.JsonFactory.builder()
                                 .streamReadConstraints(tools.jackson.core.StreamReadConstraints.builder()
                                         .maxNestingDepth(3)

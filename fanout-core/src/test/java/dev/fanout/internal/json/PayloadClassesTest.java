@@ -30,7 +30,7 @@ class PayloadClassesTest {
 
     static final List<Codec> codecs = List.of(
             new Jackson2Codec(),
-            new Jackson2Codec(new ObjectMapper().disable(SerializationFeature.FAIL_ON_EMPTY_BEANS)),
+            Codec.jackson2(new ObjectMapper().disable(SerializationFeature.FAIL_ON_EMPTY_BEANS)),
             new Jackson3Codec());
 
     static class Fluent {

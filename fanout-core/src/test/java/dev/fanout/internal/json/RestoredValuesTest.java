@@ -258,7 +258,7 @@ class RestoredValuesTest {
                 new Flattened(),
                 new Aggregate(),
                 new Envelope(List.of(new Shipped(), new Shipped()), Map.of("a", value), built, 7));
-        Codec snakeCase = new Jackson3Codec(JsonMapper.builder()
+        Codec snakeCase = Codec.jackson3(JsonMapper.builder()
                 .propertyNamingStrategy(PropertyNamingStrategies.SNAKE_CASE)
                 .build());
         return Stream.concat(codecs(), Stream.of(snakeCase))
@@ -289,7 +289,7 @@ class RestoredValuesTest {
     @Test
     void keepsDerivedValuesAndLeavesTheApplicationsMapperAlone() {
         JsonMapper mapper = new JsonMapper();
-        Codec codec = new Jackson3Codec(mapper);
+        Codec codec = Codec.jackson3(mapper);
         Derived event = new Derived(3);
         String json = codec.encode(event);
         codec.checkDecodable(Derived.class);
@@ -374,11 +374,11 @@ class RestoredValuesTest {
             }
         });
         for (Codec codec : List.of(
-                new Jackson2Codec(new ObjectMapper()
+                Codec.jackson2(new ObjectMapper()
                         .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
                         .findAndRegisterModules()
                         .registerModule(module2)),
-                new Jackson3Codec(JsonMapper.builder().addModule(module3).build()))) {
+                Codec.jackson3(JsonMapper.builder().addModule(module3).build()))) {
             seen.clear();
             assertThat(Objects.requireNonNull(codec.decode("{\"total\":1,\"paid\":true}", Value.class))
                             .isPaid())

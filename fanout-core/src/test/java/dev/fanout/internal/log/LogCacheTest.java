@@ -86,7 +86,7 @@ class LogCacheTest {
 
     @Test
     void a_record_larger_than_all_room_is_not_kept() {
-        logCache.published(AT, 1, List.of(record(0, 1, 1, 50_000)));
+        logCache.published(AT, 1, List.of(record(0, 1, 1, 50_000)), logCache.clearCount(), null);
 
         assertThat(positions(0, 10)).isEmpty();
         publish(1, 3);
@@ -96,7 +96,7 @@ class LogCacheTest {
     @Test
     void all_partitions_share_the_room() {
         publish(0, 15);
-        logCache.published(ELSEWHERE, 15, dense(0, 15));
+        logCache.published(ELSEWHERE, 15, dense(0, 15), logCache.clearCount(), null);
 
         assertThat(positions(0, 15)).isEmpty();
         assertThat(logCache.read(ELSEWHERE, 0, 15, this::none)).hasSize(15);
@@ -105,7 +105,7 @@ class LogCacheTest {
     @Test
     void no_cursor_passes_over_a_hole() {
         publish(0, 5);
-        logCache.published(AT, 8, List.of());
+        logCache.published(AT, 8, List.of(), logCache.clearCount(), null);
         publish(8, 10);
 
         assertThat(positions(3, 10)).containsExactly(3L, 4L);
@@ -152,7 +152,7 @@ class LogCacheTest {
     @Test
     void an_end_that_was_read_before_a_publication_is_none() {
         assertThat(logCache.read(AT, 0, 10, () -> {
-                    logCache.published(AT, 1, List.of());
+                    logCache.published(AT, 1, List.of(), logCache.clearCount(), null);
                     return List.of();
                 }))
                 .isEmpty();
@@ -295,7 +295,7 @@ class LogCacheTest {
     }
 
     private void publish(long from, long to) {
-        logCache.published(AT, to, dense(from, to));
+        logCache.published(AT, to, dense(from, to), logCache.clearCount(), null);
     }
 
     private List<LogRecord> log(long from, long to) {

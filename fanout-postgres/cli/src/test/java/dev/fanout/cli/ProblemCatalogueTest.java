@@ -50,7 +50,7 @@ class ProblemCatalogueTest {
                 order_broken document_sweep document_child handler_detached events_not_routed""";
 
         assertThat(List.of(ProblemKind.values()))
-                .filteredOn(kind -> kind.severity() != Severity.ADVICE)
+                .filteredOn(kind -> kind.severity(false) != Severity.ADVICE)
                 .map(ProblemKind::id)
                 .containsExactlyInAnyOrder(counted.split("\\s+"));
     }
@@ -76,7 +76,7 @@ class ProblemCatalogueTest {
                 .hasSizeGreaterThan(10)
                 .allSatisfy(row -> assertThat(classified(row.group(1), severity(row.group(2))))
                         .as(row.group())
-                        .isEqualTo(kind(row).severity()));
+                        .isEqualTo(kind(row).severity(false)));
         assertThat(find("(?m)(?:^ *\\((?='\\w+', s\\.)|kind = )'(document_\\w+)'", sql))
                 .map(ProblemCatalogueTest::kind)
                 .isNotEmpty();

@@ -61,7 +61,7 @@ class ProblemsPageTest {
     }
 
     private static String severity(ProblemKind kind) {
-        return kind.severity(true) == kind.severity(false) ? name(kind.severity()) : "Warning or error";
+        return kind.severity(true) == kind.severity(false) ? name(kind.severity(false)) : "Warning or error";
     }
 
     private static String name(Severity severity) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.jdbc.internal;
 
+import dev.fanout.EntityRef;
 import dev.fanout.internal.store.Lease;
 import java.sql.PreparedStatement;
 import java.sql.SQLException;
@@ -10,7 +11,6 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.UUID;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.ToIntFunction;
@@ -67,11 +67,6 @@ public sealed class Parameters permits NamedStatement {
     /** Sets diagnostic text, escaped where the database's encoding cannot hold it. */
     public Parameters addCause(@Nullable String cause) throws SQLException {
         return add(escaped(cause));
-    }
-
-    public Parameters add(@Nullable UUID value) throws SQLException {
-        statement.setObject(next(), value, Types.OTHER);
-        return this;
     }
 
     public Parameters add(int[] value) throws SQLException {
@@ -150,6 +145,13 @@ public sealed class Parameters permits NamedStatement {
     public <R> Parameters setTexts(String name, Collection<R> rows, Function<R, @Nullable String> column)
             throws SQLException {
         return set(name, rows.stream().map(column).toArray(String[]::new));
+    }
+
+    /** Binds the arrays {@code tenants}, {@code types} and {@code ids}. */
+    public Parameters setEntities(Collection<EntityRef> entities) throws SQLException {
+        return setTexts("tenants", entities, EntityRef::tenant)
+                .setTexts("types", entities, EntityRef::type)
+                .setTexts("ids", entities, EntityRef::id);
     }
 
     public <R> Parameters setLongs(String name, Collection<R> rows, ToLongFunction<R> column) throws SQLException {

@@ -24,10 +24,13 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.function.BiFunction;
 import java.util.function.UnaryOperator;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** Implements {@link Erasures} in memory, with one entity per transaction. */
 final class MemoryErasures implements Erasures {
+
+    static final Pattern DRILL_FINDINGS = Pattern.compile(StoredCauses.DRILL_FINDINGS.replace("%,d", "[0-9,]+"));
 
     private final MemoryDatabase database;
     private final NodeConnection nodeConnection;
@@ -182,7 +185,7 @@ final class MemoryErasures implements Erasures {
                 cause -> cause.startsWith(StoredCauses.STARVED) ? StoredCauses.STARVED + CAUSE : CAUSE;
         database.progress.replaceCauses(ofChild);
         database.queues.replaceCauses(tenants, CAUSE);
-        database.rebuilds.replaceCauses(cause -> StoredCauses.isDrillFindings(cause) ? cause : CAUSE);
+        database.rebuilds.replaceCauses(cause -> DRILL_FINDINGS.matcher(cause).lookingAt() ? cause : CAUSE);
         database.erasures.cleared(now);
     }
 

@@ -325,9 +325,7 @@ public record PostgresParked(StoreContext storeContext) implements Parked {
     public Map<EntityRef, RetryState> retryStates(
             Attachment attachment, @Nullable String instance, List<EntityRef> entities) {
         return storeContext.callByIndex("reading the retries of parked entities", "cursor/read-retry-states", call -> {
-            call.setTexts("tenants", entities, EntityRef::tenant)
-                    .setTexts("types", entities, EntityRef::type)
-                    .setTexts("ids", entities, EntityRef::id)
+            call.setEntities(entities)
                     .set("instance", instance)
                     .set("attachment", attachment.no())
                     .set("queue", attachment.child());

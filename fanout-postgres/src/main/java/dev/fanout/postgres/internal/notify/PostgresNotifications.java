@@ -59,10 +59,6 @@ public final class PostgresNotifications implements Notifications {
     private final Function<Supplier<Thread>, Thread> threads;
     private @Nullable NotificationListener notificationListener;
 
-    public PostgresNotifications(StoreContext storeContext) {
-        this(storeContext, Supplier::get);
-    }
-
     /** A request that awaits an event can start the listener, so {@code threads} decides what that thread inherits. */
     public PostgresNotifications(StoreContext storeContext, Function<Supplier<Thread>, Thread> threads) {
         this.threads = threads;

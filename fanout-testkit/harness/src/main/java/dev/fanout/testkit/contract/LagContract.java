@@ -170,7 +170,7 @@ abstract class LagContract<T> extends RebuildFixture<T> {
         assertThat(facts.read(child("table"))).isEmpty();
         assertThat(place("search", 0).failure().map(Status.Failure::cause)).contains("bug");
 
-        FailedEvent later = new FailedEvent(due.entity(), "changed", 3, Duration.ofHours(1), false);
+        FailedEvent later = new FailedEvent(due.entity(), "changed", 3, Duration.ofHours(1), false, false);
         facts.failed(List.of(new Failure(bug.failed(), bug.kind(), later)));
         assertThat(Objects.requireNonNull(facts.read(child("search")).get(0).event())
                         .retryIn())
@@ -181,7 +181,7 @@ abstract class LagContract<T> extends RebuildFixture<T> {
                 .isFalse();
 
         // The store keeps no id of its own.
-        FailedEvent unknown = new FailedEvent(EntityRef.of("asset", "gone"), "changed", 1, Duration.ZERO, true);
+        FailedEvent unknown = new FailedEvent(EntityRef.of("asset", "gone"), "changed", 1, Duration.ZERO, true, false);
         facts.failed(List.of(new Failure(bug.failed(), bug.kind(), unknown)));
         assertThat(facts.read(child("search")).get(0).event()).isNull();
     }

@@ -6,6 +6,7 @@ import dev.fanout.ParkedEntity;
 import dev.fanout.Status;
 import dev.fanout.internal.bridge.EngineAccess;
 import dev.fanout.internal.bridge.ParkedOutlook;
+import dev.fanout.internal.store.StoredCauses;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -60,7 +61,14 @@ final class ParkedFailures {
             case BEFORE_FALLBACK -> false;
             case FAILING -> !expected.contains(child);
             // The store keeps noRetryOn and Outcome.park alike.
-            case ENDED -> !expected.contains(child) && ParkedOutlook.isException(entity.cause());
+            case ENDED -> !expected.contains(child) && isException(entity.cause());
         };
+    }
+
+    /** Returns whether a stored cause is an exception's. The cause of {@code Outcome.park} has no frames and no cause chain. */
+    private static boolean isException(String cause) {
+        return cause.contains(StoredCauses.FRAME)
+                || cause.contains(StoredCauses.CAUSED_BY)
+                || cause.contains(StoredCauses.TRANSIENT_RULE);
     }
 }

@@ -212,6 +212,16 @@ class MemoryStoreTest {
     }
 
     @Test
+    void an_erasure_recognizes_a_drill_s_findings_only_at_the_start_of_a_cause() {
+        String findings = "1,200 of 30,000 entities differ from their history: order/1";
+
+        assertThat(List.of(findings, "failed: " + findings, "copy 12 can't be dropped: no disk"))
+                .filteredOn(
+                        cause -> MemoryErasures.DRILL_FINDINGS.matcher(cause).lookingAt())
+                .containsExactly(findings);
+    }
+
+    @Test
     void a_store_with_threads_of_its_own_ends_them() {
         MemoryStore own = database.connect();
         Storage.of(own).notifications().listen(new Ear());

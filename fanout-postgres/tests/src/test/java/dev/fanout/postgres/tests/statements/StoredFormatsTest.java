@@ -167,7 +167,6 @@ class StoredFormatsTest {
         List<String> all = List.of(drop, findings, unrouted, "failed: " + drop, "failed: " + findings);
 
         assertThat(all).filteredOn(StoredCauses::isDropFailed).containsExactly(drop);
-        assertThat(all).filteredOn(StoredCauses::isDrillFindings).containsExactly(findings);
         assertThat(unrouted)
                 .contains(StoredCauses.unroutedType("order"))
                 .doesNotContain(StoredCauses.unroutedType("ord"));

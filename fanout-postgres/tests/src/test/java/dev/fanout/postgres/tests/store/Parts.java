@@ -37,6 +37,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.UUID;
+import java.util.function.Supplier;
 import javax.sql.DataSource;
 
 /** The parts of a store on PostgreSQL, opened with one stream of two partitions and one child, without an engine. */
@@ -75,9 +76,9 @@ final class Parts implements AutoCloseable {
         appends = new PostgresAppends(storeContext);
         outbox = new PostgresOutbox(storeContext, new TenantNotifyDebouncer(storeContext, platform));
         log = new PostgresLog(storeContext);
-        cursors = new PostgresCursors(storeContext, platform, 4);
+        cursors = new PostgresCursors(storeContext, platform, 4, null);
         leases = new PostgresLeases(storeContext);
-        wakes = new PostgresNotifications(storeContext);
+        wakes = new PostgresNotifications(storeContext, Supplier::get);
     }
 
     static Parts open(DataSource pool, DataSource direct) {

@@ -29,7 +29,7 @@ class SharingPauseTest {
     void each_conflict_pauses_only_its_child_and_for_five_seconds(TestDatabase database) throws Exception {
         SystemPlatform threads = SystemPlatform.create("pause");
         try (Parts parts = Parts.open(database.pool(2), database.dataSource())) {
-            PostgresCursors cursors = new PostgresCursors(parts.storeContext, withManualClock(threads), 1);
+            PostgresCursors cursors = new PostgresCursors(parts.storeContext, withManualClock(threads), 1, null);
             for (int round = 0; round < 3; round++) {
                 runIntoConflict(cursors);
 

@@ -20,6 +20,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -49,7 +50,8 @@ class WakesCountedTest {
         engine = Engines.started(database.pool(4), event -> Outcome.applied(), settings);
         host = Engines.on(database.pool(4)).build();
         DirectConnections direct = DirectConnections.of(database.dataSource(), database.dataSource());
-        counter = new PostgresNotifications(new StoreContext(new SchemaName("fanout"), database.dataSource(), direct));
+        counter = new PostgresNotifications(
+                new StoreContext(new SchemaName("fanout"), database.dataSource(), direct), Supplier::get);
         counter.listen(heard);
         heard.awaitConnected(1);
         Engines.append(host, "first");

@@ -109,7 +109,8 @@ final class Cast {
     }
 
     private Outcome attempt(String child, int partitions, Event event, Work effect) throws Exception {
-        long no = recorder.begun(child, PartitionFunction.partition(event.entity(), partitions), event);
+        long no = recorder.begun(
+                child, (int) Long.remainderUnsigned(PartitionFunction.hash(event.entity()), partitions), event);
         int luck = luck();
         failIf(luck == 0);
         holds.pass(Point.BEFORE_THE_EFFECT, no);

@@ -14,7 +14,6 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.orm.jpa.EntityManagerFactoryInfo;
 import org.springframework.transaction.TransactionManager;
-import org.springframework.util.ClassUtils;
 import org.springframework.util.ObjectUtils;
 
 /** Detects Hibernate's multi-tenancy. */
@@ -29,14 +28,10 @@ public final class HibernateTenancy {
     public static final String DEFINE_CONTEXT = "Define a DeliveryContext bean that sets the tenant";
 
     /** Whether Hibernate and Spring ORM are on the class path. */
-    public static final boolean PRESENT = isPresent("org.hibernate.SessionFactory")
-            && isPresent("org.springframework.orm.jpa.EntityManagerFactoryInfo");
+    public static final boolean PRESENT = TransactionManagers.isPresent("org.hibernate.SessionFactory")
+            && TransactionManagers.isPresent("org.springframework.orm.jpa.EntityManagerFactoryInfo");
 
     private HibernateTenancy() {}
-
-    private static boolean isPresent(String name) {
-        return ClassUtils.isPresent(name, HibernateTenancy.class.getClassLoader());
-    }
 
     /**
      * Returns whether a bean depends on a multi-tenant session factory, directly or through other beans.

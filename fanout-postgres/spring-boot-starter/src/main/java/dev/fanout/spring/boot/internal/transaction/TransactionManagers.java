@@ -44,7 +44,7 @@ public record TransactionManagers(ListableBeanFactory beans, DataSource dataSour
     private static final String LEAVE_DELIVERY = "accept repeated calls and move @Transactional from a @FanoutHandler"
             + " to another bean that it calls, or use a projection that is not transactional, with @Transactional methods";
 
-    private static boolean isPresent(String name) {
+    static boolean isPresent(String name) {
         return ClassUtils.isPresent(name, TransactionManagers.class.getClassLoader());
     }
 
