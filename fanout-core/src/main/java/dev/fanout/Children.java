@@ -116,6 +116,7 @@ public interface Children<T> {
      * @param child the child's name
      * @return false if the child was not attached
      * @throws UnknownChildException if there is no such child
+     * @throws StartRefusedException if {@link Rebuilds#cancel} would refuse a downstream child; nothing changed
      */
     boolean detach(String child);
 

@@ -28,6 +28,7 @@ import dev.fanout.internal.store.Parked;
 import dev.fanout.internal.store.Parked.Action;
 import dev.fanout.internal.store.Parked.Selection;
 import dev.fanout.internal.store.ParkedCause;
+import dev.fanout.internal.store.Upstream;
 import dev.fanout.internal.topology.ChildValidator;
 import dev.fanout.internal.topology.DeclarationMapper;
 import dev.fanout.internal.topology.StreamTreeValidator;
@@ -104,6 +105,10 @@ public record DefaultChildren<T>(Engine<T> engine, UnaryOperator<ChildSpec<T>> b
     public boolean detach(String child) {
         if (currentName(child).isEmpty()) {
             declared(child);
+        }
+        for (String below : Upstream.below(child, attachments().all())) {
+            String refusal = "child '" + child + "' is not detached, which would cancel the rebuild of '" + below + "'";
+            UnreachedParkedEvents.checkMayCancel(engine.store(), below, refusal);
         }
         boolean changed = attachments().detach(child);
         engine.changed();

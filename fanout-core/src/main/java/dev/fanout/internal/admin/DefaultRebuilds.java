@@ -181,7 +181,7 @@ public record DefaultRebuilds<T>(Engine<T> engine, BiConsumer<T, List<Append>> a
     @Override
     public boolean cancel(String child) {
         RebuildRecords rebuilds = known(child);
-        UnreachedParkedEvents.checkMayCancel(engine.store(), child);
+        UnreachedParkedEvents.checkMayCancel(engine.store(), child, "the rebuild of '" + child + "' is not cancelled");
         boolean cancelled = rebuilds.cancel(child);
         engine.changed();
         return cancelled;

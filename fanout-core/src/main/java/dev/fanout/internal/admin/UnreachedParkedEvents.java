@@ -29,21 +29,18 @@ record UnreachedParkedEvents(Storage<?> store, Attachment child) {
 
     private record Unreached(long entityNo, long version) {}
 
-    /** Throws if the child's running rebuild has such events. */
-    static void checkMayCancel(Storage<?> store, String child) {
+    /** Throws if the child's running rebuild has such events. The message starts with {@code refusal}. */
+    static void checkMayCancel(Storage<?> store, String child, String refusal) {
         Layout layout = store.leases().survey().layout();
         layout.attachment(child)
                 .ifPresent(attached -> layout.filling(attached)
                         .filter(rebuild -> rebuild.form() == Form.IN_PLACE)
-                        .ifPresent(rebuild -> new UnreachedParkedEvents(store, attached)
-                                .check(
-                                        rebuild,
-                                        layout.stream(attached.stream())
-                                                .orElseThrow()
-                                                .partitions())));
+                        .ifPresent(
+                                rebuild -> new UnreachedParkedEvents(store, attached).check(rebuild, layout, refusal)));
     }
 
-    private void check(Rebuilding rebuild, int partitions) {
+    private void check(Rebuilding rebuild, Layout layout, String refusal) {
+        int partitions = layout.stream(child.stream()).orElseThrow().partitions();
         Map<Long, Versions> parked = new TreeMap<>();
         for (int partition = 0; partition < partitions; partition++) {
             parked.putAll(store.rebuilds().parkedBefore(rebuild, partition));
@@ -64,11 +61,11 @@ record UnreachedParkedEvents(Storage<?> store, Attachment child) {
                 .toList();
         if (!unreached.isEmpty()) {
             throw new StartRefusedException(
-                    "the rebuild of '" + child.child() + "' is not cancelled: it has not yet reached events"
-                            + " that were parked when it began, such as "
+                    refusal + ": it has not yet reached events that were parked when it began, such as "
                             + unreached.stream().map(this::describe).toList()
                             + ". They have never succeeded, and a cancel would lose their appends, timers and other side effects."
-                            + " Nothing is lost, and the rebuild continues. Fix its cause if it is failing, and cancel it once it has passed them");
+                            + " Nothing is lost, and the rebuild continues. Fix its cause if it is failing, and cancel it once it has passed them"
+                            + (rebuild.effects() ? ". To stop its repeated side effects now, pause the handler" : ""));
         }
     }
 

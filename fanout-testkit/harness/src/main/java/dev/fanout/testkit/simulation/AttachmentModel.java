@@ -2,6 +2,7 @@
 package dev.fanout.testkit.simulation;
 
 import dev.fanout.EntityRef;
+import dev.fanout.Rebuild;
 import dev.fanout.internal.store.Cursors.Checkpoint;
 import dev.fanout.internal.store.Cursors.Counts;
 import dev.fanout.internal.store.Cursors.Cursor;
@@ -283,7 +284,9 @@ final class AttachmentModel {
     }
 
     void setPredecessor(@Nullable AttachmentModel other) {
-        predecessor = isBackfilled() && !repeatsSideEffects() ? other : null;
+        boolean inPlace =
+                rebuild.filter(one -> one.form() == Rebuild.Form.IN_PLACE).isPresent();
+        predecessor = isBackfilled() && (inPlace || !repeatsSideEffects()) ? other : null;
     }
 
     /** Returns whether the child received an event before its store was rebuilt. */
