@@ -760,7 +760,7 @@ public final class Fanout<T> implements AutoCloseable {
      *
      * <p>If fanout cannot know whether a child has received the entity, it sends the tombstones as a precaution, unless
      * the event types of the child's current and earlier filters rule the entity out. This can happen after a late
-     * attachment, a takeover, a discard, or pruning by a history window. A child that was attached again with another
+     * attachment, a takeover, a discard, a rebuild, or pruning by a history window. A child that was attached again with another
      * filter receives the tombstones of all older entities. It can decline a precautionary one with
      * {@link Outcome#unknown}, and fanout drops it with a warning. So can a child whose filter names no types, or no
      * longer names the entity's.

@@ -116,7 +116,8 @@ public record ChildFilterRunner(
                 if (settled.containsKey(record.position()) || skipped.contains(record.entityNo())) {
                     continue;
                 }
-                if (!mayExamine(record, time)) {
+                if (!mayExamine(record, time)
+                        || (i > 0 && tombstoneRouter != null && tombstoneRouter.awaitsDeletion(record))) {
                     return new FilterResult(examined.subList(0, i), failures, null);
                 }
                 if (tombstoneRouter != null && tombstoneRouter.isNeedless(record)) {
@@ -126,9 +127,6 @@ public record ChildFilterRunner(
                 boolean isWithdrawn = documents != null && documents.isWithdrawn(record);
                 // MUST stay outside the try block: it can query the store.
                 if (tombstoneRouter != null && tombstoneRouter.repeatsDeletion(record, childFilter)) {
-                    if (i > 0 && tombstoneRouter.awaitsDeletion(record)) {
-                        return new FilterResult(examined.subList(0, i), failures, null);
-                    }
                     tombstoneRouter.withhold(record, childFilter);
                     settled.put(record.position(), Disposition.FILTERED);
                     continue;

@@ -6,6 +6,7 @@ import dev.fanout.Event;
 import dev.fanout.Filter;
 import dev.fanout.internal.bridge.EngineAccess;
 import dev.fanout.internal.handler.TypeRouting;
+import dev.fanout.internal.store.Cursors.Earlier;
 import dev.fanout.internal.store.Cursors.Gate;
 import dev.fanout.internal.store.Cursors.ParkedRecord;
 import dev.fanout.internal.store.Erasures;
@@ -70,6 +71,7 @@ public final class ChildTombstoneRouter {
     private final Map<Long, Long> declined = new HashMap<>();
     private Map<Long, OfChild> evidence = Map.of();
     private Map<Long, Gate> gates = Map.of();
+    private Earlier beforeRebuild = Earlier.NOTHING;
     private boolean hasAccepted;
 
     /**
@@ -114,12 +116,16 @@ public final class ChildTombstoneRouter {
         evidence = partition.storage().erasures().ofChild(partition.attachment(), erased);
         // The cached gates include a checkpoint that is not written yet.
         gates = cursorState.gates(erased);
-        boolean readsLog = isExternal && !partition.readsHistory();
-        if (readsLog && !hasUntrackedDeliveries) {
-            hasUntrackedDeliveries =
-                    ForeignVersionDetector.isRepartitioned(partition.storage(), partition.attachment());
-        }
-        if (readsLog && hasUntrackedDeliveries) {
+        var cursors = partition.storage().cursors();
+        beforeRebuild =
+                isExternal && records.stream().anyMatch(one -> one.event().replayed())
+                        ? cursors.earlier(partition.attachment(), partition.number(), erased)
+                        : Earlier.NOTHING;
+        if (isExternal
+                && !partition.readsHistory()
+                && (hasUntrackedDeliveries
+                        || ForeignVersionDetector.isRepartitioned(partition.storage(), partition.attachment()))) {
+            hasUntrackedDeliveries = true;
             long elapsed = partition.storage().platform().nanoTime() - trackedSince;
             trackedSinceByDatabase = partition.storage().retention().now().minusNanos(elapsed);
         }
@@ -141,7 +147,7 @@ public final class ChildTombstoneRouter {
         }
         // MUST pass the last tombstone after an earlier one: a store that compares versions ignores those that it has.
         boolean mayHold = known.unrecorded() || declinable.containsKey(entity) || mayBeUntracked(tombstone, known);
-        if (!mayHold || declined.containsKey(entity)) {
+        if (!(mayHold || mayOutliveRebuild(tombstone, known)) || declined.containsKey(entity)) {
             return false;
         }
         List<Filter> filters = known.hadOtherFilter() ? List.of() : filter.declaratives();
@@ -156,10 +162,24 @@ public final class ChildTombstoneRouter {
         return true;
     }
 
-    /** Returns the highest version of an entity that the child has applied, or that this worker has accepted. */
+    /**
+     * A rebuild drops the gates, but a sink's reset may empty nothing, and {@code SIDE_EFFECTS} needs none. A child that routes
+     * by type needs no precaution, because its filter accepts the tombstones that it has a method for.
+     */
+    private boolean mayOutliveRebuild(LogRecord tombstone, OfChild known) {
+        return !routing.mayRouteByType()
+                && (beforeRebuild.versions().getOrDefault(tombstone.entityNo(), Long.MAX_VALUE) < known.erasedVersion()
+                        || (partition.readsHistory() && !tombstone.event().replayed()));
+    }
+
+    /**
+     * Returns the highest version of an entity that the child has applied, or that this worker has accepted. That of a parked
+     * entity MUST be applied: a rebuild filters the events behind a parked one, and an operator can discard them.
+     */
     private long received(long entity) {
+        Gate gate = gates.getOrDefault(entity, Gate.OPEN);
         Accepted last = accepted.get(entity);
-        return Math.max(gates.getOrDefault(entity, Gate.OPEN).version(), last == null ? 0 : last.version());
+        return Math.max(gate.version(), last == null || gate.parked() ? 0 : last.version());
     }
 
     /** Returns whether the child would skip a tombstone that bypasses its filter, because it has no method for it. */
@@ -189,20 +209,19 @@ public final class ChildTombstoneRouter {
     /** Records that the child does not get a tombstone. If it may hold the entity, the last one still bypasses its filter. */
     void withhold(LogRecord tombstone, ChildFilter filter) {
         long entity = tombstone.entityNo();
-        if (bypassesFilter(tombstone, filter) && tombstone.event().version() < deletionVersion(entity)) {
+        long deletion = Objects.requireNonNull(evidence.get(entity)).erasedVersion() - 1;
+        if (bypassesFilter(tombstone, filter) && tombstone.event().version() < deletion) {
             yielded.add(entity);
         }
     }
 
-    private long deletionVersion(long entity) {
-        return Objects.requireNonNull(evidence.get(entity)).erasedVersion() - 1;
-    }
-
     /** Returns whether a parked entity's last tombstone follows a deletion that may fail again, and then be discarded. */
     boolean awaitsDeletion(LogRecord tombstone) {
-        Gate gate = gates.getOrDefault(tombstone.entityNo(), Gate.OPEN);
-        long deletion = deletionVersion(tombstone.entityNo());
-        return gate.parked() && gate.version() < deletion && tombstone.event().version() > deletion;
+        OfChild known = evidence.get(tombstone.entityNo());
+        return known != null
+                && known.keptDeletion() != null
+                && tombstone.event().version() == known.erasedVersion()
+                && gates.getOrDefault(tombstone.entityNo(), Gate.OPEN).parked();
     }
 
     /** Returns whether a record is a replayed kept deletion of an entity of which the child has received nothing. */
