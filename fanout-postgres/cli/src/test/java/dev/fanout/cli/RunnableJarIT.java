@@ -5,9 +5,12 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.fanout.EntityRef;
+import dev.fanout.testkit.EmbeddedPostgres;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
+import dev.fanout.testkit.internal.Command;
 import java.io.BufferedReader;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -17,6 +20,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -99,6 +103,49 @@ class RunnableJarIT {
             assertThat(watch.exitValue()).isZero();
             assertThat(home.resolve("err")).isEmptyFile();
         }
+    }
+
+    @Test
+    void the_manuals_installation_gives_the_command_and_its_completion() throws IOException {
+        assertThat(shell(
+                        installation("docs/reference/cli.md"),
+                        "command -v fanout; complete -p fanout; fanout --version"))
+                .contains(home + "/fanout/bin/fanout", "complete ")
+                .containsPattern("fanout \\d");
+    }
+
+    @Test
+    void the_tutorials_alias_and_url_reach_the_database() throws IOException {
+        try (EmbeddedPostgres server = EmbeddedPostgres.start()) {
+            String commands = installation("docs/guide/getting-started.md");
+            assertThat(commands).contains("@localhost:5432/");
+
+            shell(commands.replace("localhost:5432", "127.0.0.1:" + server.port()), "fanout migrate");
+
+            assertThat(server.database("postgres").column("select nspname from pg_namespace"))
+                    .contains("fanout");
+        }
+    }
+
+    /** Returns the page's first block without its Maven command, whose result this test already has. */
+    private static String installation(String page) throws IOException {
+        return ShellBlock.of(page).getFirst().commands().stream()
+                .filter(command -> !command.startsWith("mvn "))
+                .collect(Collectors.joining("\n"));
+    }
+
+    private String shell(String installation, String then) {
+        String java = System.getProperty("java.home");
+        Command.Result result = Command.run(
+                List.of(
+                        "bash",
+                        "-ec",
+                        "shopt -s expand_aliases; cd \"$0\"\n" + installation + "\n" + then,
+                        ShellBlock.ROOT.toString()),
+                Map.of("HOME", home.toString(), "JAVA_HOME", java, "PATH", java + "/bin:" + System.getenv("PATH")),
+                Duration.ofMinutes(2));
+        assertThat(result.exitCode()).as(result.output()).isZero();
+        return result.output();
     }
 
     @Test

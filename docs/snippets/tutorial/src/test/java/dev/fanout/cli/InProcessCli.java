@@ -15,11 +15,6 @@ public final class InProcessCli {
 
     private InProcessCli() {}
 
-    /** Throws if the command does not accept the arguments. Runs nothing. */
-    public static void parse(String... arguments) {
-        Cli.parser(new RootCommand()).parseArgs(arguments);
-    }
-
     /** Returns what the command printed on standard output and standard error. */
     public static String run(List<String> arguments, Map<String, String> environment) {
         ByteArrayOutputStream printed = new ByteArrayOutputStream();

@@ -5,13 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.example.shop.ShopApplication;
 import dev.fanout.testkit.TestDatabase;
+import dev.fanout.testkit.internal.Command;
 import java.io.IOException;
-import java.net.HttpURLConnection;
-import java.net.URI;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.boot.context.TypeExcludeFilter;
@@ -68,19 +69,12 @@ final class Shop {
         }
     }
 
-    /** Sends a GET, or a POST if the form is not empty, and returns the body of the response. */
-    String request(String path, String form) throws IOException {
+    /** Runs a page's curl command against the shop's port, and returns the body of the response. */
+    String curl(String command) {
         String port = context.getEnvironment().getRequiredProperty("local.server.port");
-        var connection = (HttpURLConnection)
-                URI.create("http://127.0.0.1:" + port + path).toURL().openConnection();
-        connection.setRequestProperty("Connection", "close");
-        if (!form.isEmpty()) {
-            connection.setDoOutput(true);
-            connection.getOutputStream().write(form.getBytes(StandardCharsets.UTF_8));
-        }
-        assertThat(connection.getResponseCode()).as("%s %s", path, form).isEqualTo(200);
-        try (var body = connection.getInputStream()) {
-            return new String(body.readAllBytes(), StandardCharsets.UTF_8);
-        }
+        String options = " -sSf --noproxy '*' --connect-to ::127.0.0.1:" + port;
+        Command.Result result = Command.run(List.of("sh", "-c", command + options), Map.of(), Duration.ofMinutes(1));
+        assertThat(result.exitCode()).as("%s%n%s", command, result.output()).isZero();
+        return result.output();
     }
 }

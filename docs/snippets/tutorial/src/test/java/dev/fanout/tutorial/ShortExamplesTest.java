@@ -7,7 +7,6 @@ import static org.awaitility.Awaitility.await;
 
 import com.example.support.Applications;
 import dev.fanout.Fanout;
-import dev.fanout.cli.InProcessCli;
 import dev.fanout.documents.DocumentStream;
 import dev.fanout.documents.Documents;
 import dev.fanout.postgres.PostgresStore;
@@ -42,7 +41,7 @@ import org.springframework.boot.context.properties.source.ConfigurationPropertyS
 import org.springframework.core.env.PropertiesPropertySource;
 import org.springframework.core.env.StandardEnvironment;
 
-/** Checks the commands, properties and queries that are too short for an application of their own. */
+/** Checks the properties and queries that are too short for an application of their own. */
 @Tag("long")
 @FanoutTest
 class ShortExamplesTest {
@@ -54,14 +53,6 @@ class ShortExamplesTest {
     @BeforeEach
     void empty(TestDatabase database) {
         database.reset();
-    }
-
-    @Test
-    void the_command_line_accepts_every_command() throws IOException {
-        assertThat(blocks("sh").stream().flatMap(String::lines).filter(line -> line.startsWith("fanout ")))
-                .hasSizeGreaterThan(15)
-                .allSatisfy(line ->
-                        InProcessCli.parse(line.replaceAll("^fanout | > .*", "").split(" ", -1)));
     }
 
     @Test

@@ -88,7 +88,7 @@ class TutorialTest {
 
         CountDownLatch eightAtOnce = mail.holdUntilConnected(8);
         for (int id = 100; id < 108; id++) {
-            shop.request("/orders", "id=" + id + "&email=eve@example.com&item=cup&cents=1");
+            shop.curl("curl localhost:8080/orders -d 'id=" + id + "&email=eve@example.com&item=cup&cents=1'");
         }
         assertThat(eightAtOnce.await(TIMEOUT.toSeconds(), TimeUnit.SECONDS)).isTrue();
 
@@ -135,11 +135,10 @@ class TutorialTest {
         } else if (command.matches("docker run .*mailpit")) {
             mail.start();
         } else if (command.startsWith("curl ")) {
-            String path = words.get(1).replace("localhost:8080", "");
             if (words.contains("-d")) {
-                assertThat(shop.request(path, words.get(3))).isEqualTo(expected);
+                assertThat(shop.curl(command)).isEqualTo(expected);
             } else {
-                expect(command, () -> shop.request(path, ""), expected);
+                expect(command, () -> shop.curl(command), expected);
             }
         } else {
             assertThat(words).first().isEqualTo("fanout");

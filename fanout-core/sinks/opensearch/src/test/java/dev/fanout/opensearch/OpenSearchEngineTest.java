@@ -26,7 +26,11 @@ import dev.fanout.postgres.PostgresStore;
 import dev.fanout.testkit.Drained;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
+import dev.fanout.testkit.internal.Command;
 import dev.fanout.testkit.internal.SearchIndexes;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.sql.Connection;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -83,6 +87,24 @@ class OpenSearchEngineTest {
 
         assertThat(server.search("assets")).containsOnly(entry(PUMP, "pump"));
         assertThat(server.search("assets.g0")).containsOnly(entry(PUMP, "pump"), entry(VALVE, ""));
+    }
+
+    @Test
+    void the_manuals_search_finds_only_the_tenants_document() throws Exception {
+        fanout = OpenSearchSnippets.plain(server.client(), pool);
+        engines.add(fanout);
+        deliver(rename(PUMP, "pump"), rename(VALVE, "valve"), rename(new EntityRef("acme", "asset", "pump"), "pump"));
+        assertThat(server.search("assets")).hasSize(3);
+        String options =
+                " -sSf --noproxy '*' --connect-to ::" + URI.create(server.url()).getAuthority();
+
+        assertThat(Files.readAllLines(Path.of("../../../docs/reference/opensearch.md")))
+                .filteredOn(line -> line.startsWith("curl "))
+                .singleElement()
+                .satisfies(curl -> assertThat(Command.run(List.of("sh", "-c", curl + options), Map.of(), LIMIT)
+                                .output())
+                        .contains("default:asset:pump")
+                        .doesNotContain("acme", "valve"));
     }
 
     @Test

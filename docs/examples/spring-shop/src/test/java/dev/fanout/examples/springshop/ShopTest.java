@@ -19,6 +19,9 @@ import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Iterator;
 import java.util.List;
@@ -41,6 +44,7 @@ import org.springframework.util.MultiValueMap;
 import org.springframework.web.client.RestClient;
 import org.springframework.web.util.HtmlUtils;
 import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
 
 @Tag("long")
 @AutoConfigureFanout
@@ -65,14 +69,14 @@ class ShopTest {
 
     @Test
     void the_read_model_counts_each_order_and_payment_once() {
-        long teapot = place("ada", "Blue teapot", "24.50");
-        place("ada", "Green tea", "8.25");
+        long teapot = place("edsger", "Blue teapot", "24.50");
+        place("edsger", "Green tea", "8.25");
         assertThat(pay(teapot)).isEqualTo(HttpStatus.NO_CONTENT);
         assertThat(pay(teapot)).isEqualTo(HttpStatus.NO_CONTENT);
 
         fanout.awaitCaughtUp();
 
-        assertThat(get("/customers/ada", Summary.class)).isEqualTo(new Summary("ada", 2, new BigDecimal("8.25")));
+        assertThat(get("/customers/edsger", Summary.class)).isEqualTo(new Summary("edsger", 2, new BigDecimal("8.25")));
     }
 
     @Test
@@ -145,18 +149,26 @@ class ShopTest {
     }
 
     @Test
-    void an_order_above_the_credit_limit_is_parked_until_the_console_requeues_it() {
-        long samovar = place("edsger", "Samovar", "1800.00");
+    void an_order_above_the_credit_limit_is_parked_until_the_console_requeues_it() throws Exception {
+        List<String> commands = Files.readAllLines(Path.of("README.md")).stream()
+                .filter(line -> line.strip().startsWith("curl "))
+                .toList();
+        assertThat(commands).hasSize(2);
+
+        long samovar = JsonMapper.shared()
+                .readTree(curl(commands.getFirst()))
+                .required("orderId")
+                .asLong();
         await().atMost(Duration.ofSeconds(30))
                 .untilAsserted(() -> assertThat(get("/fanout", String.class)).contains("exceeds the credit limit"));
         assertThat(get("/invoices", Invoice[].class)).noneMatch(invoice -> invoice.orderId() == samovar);
 
-        http.put().uri("/customers/edsger/credit-limit?amount=5000").retrieve().toBodilessEntity();
+        curl(commands.getLast());
         submit("/fanout/child?name=invoices", "requeue[^\"]*id=" + samovar);
 
         await().atMost(Duration.ofSeconds(30))
                 .untilAsserted(() -> assertThat(get("/invoices", Invoice[].class))
-                        .contains(new Invoice(samovar, new BigDecimal("1800.00"))));
+                        .contains(new Invoice(samovar, new BigDecimal("1800"))));
     }
 
     @Test
@@ -172,6 +184,18 @@ class ShopTest {
         assertThat(health.at("/components/fanout/status").asString()).isEqualTo("UP");
         assertThat(get("/actuator/fanout", String.class))
                 .contains("customer-summaries", "order-search", "payment-reminders");
+    }
+
+    /** Runs a command of the README against this test's port, and returns the response. */
+    private String curl(String command) throws IOException, InterruptedException {
+        String options = " -sSf --max-time 60 --noproxy '*' --connect-to ::"
+                + URI.create(address).getAuthority();
+        Process process = new ProcessBuilder("sh", "-c", command + options)
+                .redirectErrorStream(true)
+                .start();
+        String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        assertThat(process.waitFor()).as(output).isZero();
+        return output;
     }
 
     /** Submits the page's first form whose address matches the pattern, as a browser would. */

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.zaxxer.hikari.HikariDataSource;
+import dev.fanout.Fanout;
 import dev.fanout.Settings;
 import dev.fanout.StartRefusedException;
 import dev.fanout.StreamSpec;
@@ -17,12 +18,16 @@ import dev.fanout.postgres.tests.kit.Shop;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
 import java.io.IOException;
+import java.net.URL;
+import java.net.URLClassLoader;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.flywaydb.core.Flyway;
 import org.flywaydb.core.api.configuration.FluentConfiguration;
@@ -32,6 +37,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.postgresql.ds.PGSimpleDataSource;
+import org.slf4j.Logger;
 
 /** Flyway runs as a role that cannot create roles, and the application as a role that cannot create anything. */
 @FanoutTest
@@ -168,6 +174,46 @@ class FlywayCallbackTest {
         }
 
         runAsApplication("events");
+    }
+
+    /** Gives the command's options to Flyway's library, with a class loader in place of the folder of jars. */
+    @Test
+    void the_manuals_command_needs_only_the_three_jars_that_it_names() throws IOException {
+        Map<String, String> options = new HashMap<>();
+        Files.readAllLines(Path.of("../../docs/reference/upgrading.md")).stream()
+                .filter(line -> line.startsWith("flyway migrate "))
+                .flatMap(line -> Stream.of(line.split(" -", -1)).skip(1))
+                .map(option -> option.split("=", 2))
+                .forEach(option -> options.put("flyway." + option[0], option[1]));
+        assertThat(options.remove("flyway.jarDirs")).isEqualTo("jars");
+        assertThat(options.replace("flyway.placeholders.fanout_role", APPLICATION))
+                .isEqualTo("shop");
+        URL[] jars = Stream.of(Fanout.class, FanoutCallback.class, Logger.class)
+                .map(type -> type.getProtectionDomain().getCodeSource().getLocation())
+                .toArray(URL[]::new);
+        ClassLoader flywayAndDriver = new ClassLoader(getClass().getClassLoader()) {
+            @Override
+            protected Class<?> loadClass(String name, boolean resolve) throws ClassNotFoundException {
+                return name.matches("org\\.(flywaydb|postgresql)\\..*")
+                        ? super.loadClass(name, resolve)
+                        : getPlatformClassLoader().loadClass(name);
+            }
+        };
+
+        try (URLClassLoader loader = new URLClassLoader(jars, flywayAndDriver)) {
+            Flyway flyway = Flyway.configure(loader)
+                    .dataSource(Logins.as(database, "hosted_owner"))
+                    .schemas("shop")
+                    .locations("filesystem:" + migrations)
+                    .configuration(options)
+                    .load();
+            assertThat(flyway.getConfiguration().getCallbacks())
+                    .singleElement()
+                    .matches(callback -> loader.equals(callback.getClass().getClassLoader()));
+            flyway.migrate();
+        }
+
+        runAsApplication("fanout");
     }
 
     @Test
