@@ -64,8 +64,7 @@ record UnreachedParkedEvents(Storage<?> store, Attachment child) {
                     refusal + ": it has not yet reached events that were parked when it began, such as "
                             + unreached.stream().map(this::describe).toList()
                             + ". They have never succeeded, and a cancel would lose their appends, timers and other side effects."
-                            + " Nothing is lost, and the rebuild continues. Fix its cause if it is failing, and cancel it once it has passed them"
-                            + (rebuild.effects() ? ". To stop its repeated side effects now, pause the handler" : ""));
+                            + " Nothing is lost, and the rebuild continues. Fix its cause if it is failing, and cancel it once it has passed them");
         }
     }
 

@@ -374,7 +374,7 @@ public interface Cursors<T> {
      * @param attachment the child's attachment
      * @param partition the partition of the stream
      * @param entities the entity numbers
-     * @return the previously delivered versions; none if the rebuild repeats side effects
+     * @return the previously delivered versions
      */
     Earlier earlier(Layout.Attachment attachment, int partition, Collection<Long> entities);
 

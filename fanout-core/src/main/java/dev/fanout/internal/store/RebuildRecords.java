@@ -197,7 +197,7 @@ public interface RebuildRecords {
      *
      * @param rebuild the rebuild
      * @param partition the partition that is backfilled; the result may include the entities of others
-     * @return the versions, by entity number; empty if the rebuild fills a new generation
+     * @return the versions, by entity number; empty if the rebuild repeats side effects or fills a new generation
      * @since 0.13.0
      */
     Map<Long, Versions> parkedBefore(Rebuilding rebuild, int partition);

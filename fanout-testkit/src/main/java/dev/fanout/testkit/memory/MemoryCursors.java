@@ -66,9 +66,7 @@ final class MemoryCursors implements Cursors<MemoryTransaction> {
 
     @Override
     public Earlier earlier(Layout.Attachment attachment, int partition, Collection<Long> entities) {
-        return nodeConnection.read(() -> database.rebuilds.repeatsSideEffects(attachment)
-                ? Earlier.NOTHING
-                : database.predecessors.earlier(attachment, partition, entities));
+        return nodeConnection.read(() -> database.predecessors.earlier(attachment, partition, entities));
     }
 
     @Override

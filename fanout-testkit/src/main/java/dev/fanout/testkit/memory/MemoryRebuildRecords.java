@@ -77,7 +77,7 @@ final class MemoryRebuildRecords implements RebuildRecords {
         MemoryInclusions.checkIncluded(database, backfilled);
         if (order.form() == Form.IN_PLACE) {
             revokeLeases(child);
-            rebuildCursors.inheritGates(child, backfilled, partitions(child));
+            rebuildCursors.inheritGates(child, backfilled, partitions(child), order.effects());
         }
         database.rebuilds.began(backfilled.no(), new Beginning(now(), 0));
         database.rebuilds.add(rebuildRow(order, backfilled, Math.max(maxGeneration(child), backfilled.generation())));
@@ -399,9 +399,8 @@ final class MemoryRebuildRecords implements RebuildRecords {
         revokeLeases(old);
         revokeLeases(replacement);
         database.parked.renew(replacement, old);
-        if (!run.rebuild().effects()) {
-            rebuildCursors.inheritGates(old, replacement, partitions(old));
-        }
+        rebuildCursors.inheritGates(
+                old, replacement, partitions(old), run.rebuild().effects());
         database.layout.replace(old, replacement);
         database.layout.rebuilt(old, mayBeInconsistent(run) || database.rebuilds.hasDiscarded(run.rebuild()));
         return turn(run, State.DROPPING, old.generation());

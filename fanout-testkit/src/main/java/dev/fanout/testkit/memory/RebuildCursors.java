@@ -95,9 +95,14 @@ record RebuildCursors(MemoryDatabase database) {
                                 > database.cursors.gate(generation, entity).orElse(0)));
     }
 
-    /** Keeps the previous gates, which record deliveries ahead of the cursor, and the previous parked events. */
-    void inheritGates(Attachment old, Attachment backfilled, List<StreamPartition> partitions) {
-        partitions.forEach(at -> database.predecessors.follow(old, backfilled, at.partition(), database.log.head(at)));
+    /**
+     * Keeps the previous gates, which record deliveries ahead of the cursor, unless the rebuild repeats side effects.
+     */
+    void inheritGates(Attachment old, Attachment backfilled, List<StreamPartition> partitions, boolean effects) {
+        if (!effects) {
+            partitions.forEach(
+                    at -> database.predecessors.follow(old, backfilled, at.partition(), database.log.head(at)));
+        }
     }
 
     private static boolean hasMoved(Cursor cursor) {

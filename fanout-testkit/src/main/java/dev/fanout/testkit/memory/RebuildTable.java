@@ -269,12 +269,6 @@ final class RebuildTable {
         return Optional.ofNullable(runs.get(child));
     }
 
-    boolean repeatsSideEffects(Attachment attachment) {
-        return runs.values().stream()
-                .map(RebuildRow::rebuild)
-                .anyMatch(rebuild -> rebuild.attachment() == attachment.no() && rebuild.effects());
-    }
-
     /**
      * Returns whether resetting a store for a rebuild lost nothing. While the lease is held, no other node can have
      * advanced that rebuild.

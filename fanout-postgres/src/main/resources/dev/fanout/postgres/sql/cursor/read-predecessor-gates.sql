@@ -1,9 +1,8 @@
 -- Reads the highest version of each entity that a child received before a rebuild gave it this attachment, from the gates
 -- of its earlier attachments. Returns a row without an entity if they have none. The range is unbounded while the child needs a rebuild.
 -- An open range ends with the log: the caller owns the partition, so the previous owner has stopped.
--- Returns no row if the rebuild repeats side effects, so that every event arrives as new.
 -- Parameters: 1 entity numbers (bigint[]) · 2 attachment · 3 partition
--- Reads: predecessor by a range of the primary key, most often no row; attachment by primary key; rebuild (small); gate, one backward probe of its per entity and row · Locks: nothing
+-- Reads: predecessor by a range of the primary key, most often no row; attachment by primary key; gate, one backward probe of its per entity and row · Locks: nothing
 select case when a.needs_rebuild then 9223372036854775807
             when p.until = 9223372036854775807 then ${include:log-end}
             else p.until end, h.entity_no, h.version
@@ -15,4 +14,3 @@ select case when a.needs_rebuild then 9223372036854775807
                                            where g.attachment = p.before and g.entity_no = n.entity_no
                                            order by g.version desc limit 1) v) h on true
  where p.attachment = ? and p.partition = ?
-   and not exists (select from ${schema}.rebuild r where r.attachment = p.attachment and r.effects)

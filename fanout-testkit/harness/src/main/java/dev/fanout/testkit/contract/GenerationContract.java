@@ -433,18 +433,6 @@ abstract class GenerationContract<T> extends RebuildFixture<T> {
     }
 
     @Test
-    void a_rebuild_that_repeats_side_effects_finds_the_parked_first_deliveries_too() throws Exception {
-        publishThree();
-        park(take("child/search/0"), stored("search").attachment(), read(assets(0)));
-
-        rebuilds.begin(new Order("search", Form.IN_PLACE, true, true, "00000000000000f3"));
-        attachments.sweep(1_000);
-
-        assertThat(rebuilds.parkedBefore(running(), 0))
-                .isEqualTo(Map.of(entityNo(), new RebuildRecords.Versions(1, 3)));
-    }
-
-    @Test
     void ignored_appends_count_for_the_rebuild_if_their_transaction_commits() throws Exception {
         rebuilds.begin(BESIDE);
         Attachment generation = stored("search@1").attachment();
@@ -576,7 +564,7 @@ abstract class GenerationContract<T> extends RebuildFixture<T> {
     }
 
     @Test
-    void earlier_gates_are_ignored_when_everything_is_to_be_redone() throws Exception {
+    void earlier_gates_are_dropped_when_everything_is_to_be_redone() throws Exception {
         deliverAhead();
         rebuilds.begin(new Order("search", Form.IN_PLACE, true, true, "00000000000000f3"));
         assertThat(earlier(0)).isEqualTo(Earlier.NOTHING);

@@ -2,7 +2,6 @@
 package dev.fanout.testkit.simulation;
 
 import dev.fanout.EntityRef;
-import dev.fanout.Rebuild;
 import dev.fanout.internal.store.Cursors.Checkpoint;
 import dev.fanout.internal.store.Cursors.Counts;
 import dev.fanout.internal.store.Cursors.Cursor;
@@ -284,9 +283,7 @@ final class AttachmentModel {
     }
 
     void setPredecessor(@Nullable AttachmentModel other) {
-        boolean inPlace =
-                rebuild.filter(one -> one.form() == Rebuild.Form.IN_PLACE).isPresent();
-        predecessor = isBackfilled() && (inPlace || !repeatsSideEffects()) ? other : null;
+        predecessor = isBackfilled() && !repeatsSideEffects() ? other : null;
     }
 
     /** Returns whether the child received an event before its store was rebuilt. */

@@ -54,7 +54,7 @@ final class DeliveryChecker {
             checkReplayFlag(target, source, entry, replayed);
         }
         if (leaseModel.holds(lease)) {
-            if (!replayed && !target.repeatsSideEffects() && target.wasHandedOver(entry, leaseModel)) {
+            if (!replayed && target.wasHandedOver(entry, leaseModel)) {
                 violations.violated(Invariant.REPLAYS, target + " received " + entry + " as new again without a fault");
             }
             checkRedelivery(target, lease, entry);

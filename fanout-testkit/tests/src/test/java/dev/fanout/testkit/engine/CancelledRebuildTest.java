@@ -42,31 +42,20 @@ class CancelledRebuildTest extends VirtualScene {
         assertThat(fanout.children().parked("billing")).hasSize(1);
     }
 
+    /** A refusal would leave an operator who chose the option by mistake no way to stop the repeats. */
     @Test
-    void the_cancel_of_a_rebuild_with_side_effects_is_refused_and_the_parked_event_appends() {
+    void a_rebuild_with_side_effects_is_cancelled_at_once_and_another_makes_the_parked_events_append() {
         startAndHold(Option.SIDE_EFFECTS);
 
-        assertThatThrownBy(() -> fanout.rebuilds().cancel("billing"))
-                .isInstanceOf(StartRefusedException.class)
-                .hasMessageContainingAll("asset/b version 1", "pause");
+        assertThat(fanout.rebuilds().cancel("billing")).isTrue();
 
-        release();
-        assertThat(state()).isEqualTo(State.DONE);
-        assertThat(invoices("a")).isEqualTo(2);
-        assertThat(invoices("b")).isOne();
-    }
-
-    @Test
-    void a_pause_stops_the_repeated_side_effects() {
-        startAndHold(Option.SIDE_EFFECTS);
-
-        fanout.children().pause("billing");
-        time.pass(MINUTE);
         release();
         assertThat(invoices("a")).isOne();
+        assertThat(fanout.status().problems())
+                .anyMatch(problem -> problem.subject().contains("billing"));
 
-        fanout.children().resume("billing");
-        time.pass(MINUTE);
+        fanout.rebuilds().start("billing", Option.SIDE_EFFECTS);
+        release();
         assertThat(invoices("b")).isOne();
     }
 

@@ -193,23 +193,6 @@ abstract class ReplayAppendsContract<T> {
         assertThat(drainedPayouts()).hasSize(ORDERS + 3);
     }
 
-    @Test
-    void a_rebuild_with_side_effects_refuses_that_cancel_too() throws Exception {
-        start(true);
-        parkTwoMoreEventsOf("o3");
-        failing.clear();
-        resetFails.set(true);
-        fanout.rebuilds().start("billing", Option.SIDE_EFFECTS);
-
-        assertThatThrownBy(() -> fanout.rebuilds().cancel("billing"))
-                .isInstanceOf(StartRefusedException.class)
-                .hasMessageContaining("order/o3 version 2");
-        resetFails.set(false);
-
-        awaitRebuild();
-        assertThat(drainedPayouts()).hasSize(2 * ORDERS + 2);
-    }
-
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     void a_cancel_is_accepted_once_the_parked_events_are_applied_or_parked_again(boolean failsAgain) throws Exception {
