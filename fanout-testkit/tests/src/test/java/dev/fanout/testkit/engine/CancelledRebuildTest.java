@@ -51,8 +51,8 @@ class CancelledRebuildTest extends VirtualScene {
 
         release();
         assertThat(invoices("a")).isOne();
-        assertThat(fanout.status().problems())
-                .anyMatch(problem -> problem.subject().contains("billing"));
+        assertThat(fanout.inspect().problems(fanout.status()))
+                .anyMatch(problem -> problem.kind().equals("needs_rebuild"));
 
         fanout.rebuilds().start("billing", Option.SIDE_EFFECTS);
         release();
