@@ -615,6 +615,7 @@
         <module>fanout-testkit/spring-boot/search-tests</module>
         <module>fanout-core/client-tests</module>
         <module>docs/snippets/kotlin</module>
+        <module>docs/snippets/properties</module>
         <module>docs/snippets/recipes</module>
         <module>docs/snippets/tutorial</module>
         <module>docs/snippets/webflux</module>
