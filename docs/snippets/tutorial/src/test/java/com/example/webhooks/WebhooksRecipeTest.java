@@ -27,7 +27,6 @@ import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
-import java.util.Map;
 import java.util.UUID;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
@@ -91,14 +90,11 @@ class WebhooksRecipeTest {
         assertThat(call.headers().getFirst("Webhook-Id")).isEqualTo(stored.id().toString());
         assertThat(stored.payload().json()).contains("\"Cents\"", "\"Email\"");
         String occurredAt = stored.occurredAt().toString();
-        assertThat(JsonMapper.shared().readValue(call.body(), Object.class))
-                .isEqualTo(Map.of(
-                        "type",
-                        "order.placed",
-                        "timestamp",
-                        occurredAt,
-                        "data",
-                        Map.of("id", id, "total_cents", 1250)));
+        JsonMapper json = JsonMapper.shared();
+        String shown = Applications.block("recipes/send-webhooks.md", "json")
+                .replace("\"42\"", json.writeValueAsString(id))
+                .replace("...", occurredAt);
+        assertThat(json.readTree(call.body())).isEqualTo(json.readTree(shown));
     }
 
     @Test
