@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.jdbc.internal;
 
-import dev.fanout.EntityRef;
 import dev.fanout.internal.store.Lease;
 import java.sql.PreparedStatement;
 import java.sql.SQLException;
@@ -145,13 +144,6 @@ public sealed class Parameters permits NamedStatement {
     public <R> Parameters setTexts(String name, Collection<R> rows, Function<R, @Nullable String> column)
             throws SQLException {
         return set(name, rows.stream().map(column).toArray(String[]::new));
-    }
-
-    /** Binds the arrays {@code tenants}, {@code types} and {@code ids}. */
-    public Parameters setEntities(Collection<EntityRef> entities) throws SQLException {
-        return setTexts("tenants", entities, EntityRef::tenant)
-                .setTexts("types", entities, EntityRef::type)
-                .setTexts("ids", entities, EntityRef::id);
     }
 
     public <R> Parameters setLongs(String name, Collection<R> rows, ToLongFunction<R> column) throws SQLException {

@@ -48,7 +48,7 @@ public record PostgresAuditRecords(StoreContext storeContext, Platform platform)
 
     @Override
     public List<EntityState> entities(Scope scope, List<EntityRef> entities, boolean withEvents) {
-        return states("audit/read-entities", to -> bind(to, scope, withEvents).setEntities(entities));
+        return states("audit/read-entities", to -> bind(bind(to, scope, withEvents), entities));
     }
 
     private static Parameters bind(Parameters to, Scope scope, boolean withEvents) throws SQLException {
@@ -59,6 +59,12 @@ public record PostgresAuditRecords(StoreContext storeContext, Platform platform)
                 .set("attachment", scope.attachment())
                 .set("path", path)
                 .set("with_events", withEvents);
+    }
+
+    private static Parameters bind(Parameters to, List<EntityRef> entities) throws SQLException {
+        return to.setTexts("tenants", entities, EntityRef::tenant)
+                .setTexts("types", entities, EntityRef::type)
+                .setTexts("ids", entities, EntityRef::id);
     }
 
     private static <E> String[] texts(Collection<E> items, Function<E, @Nullable String> text) {
@@ -95,7 +101,7 @@ public record PostgresAuditRecords(StoreContext storeContext, Platform platform)
         long[] wanted = entities.stream()
                 .mapToLong(entity -> versions.getOrDefault(entity, 0L))
                 .toArray();
-        return query("audit/read-applied-events", to -> to.setEntities(entities).set("versions", wanted), rows -> {
+        return query("audit/read-applied-events", to -> bind(to, entities).set("versions", wanted), rows -> {
             EventRowMapper mapper = new EventRowMapper(rows, storeContext.codec());
             List<Event> events = new ArrayList<>();
             while (rows.next()) {

@@ -325,7 +325,9 @@ public record PostgresParked(StoreContext storeContext) implements Parked {
     public Map<EntityRef, RetryState> retryStates(
             Attachment attachment, @Nullable String instance, List<EntityRef> entities) {
         return storeContext.callByIndex("reading the retries of parked entities", "cursor/read-retry-states", call -> {
-            call.setEntities(entities)
+            call.setTexts("tenants", entities, EntityRef::tenant)
+                    .setTexts("types", entities, EntityRef::type)
+                    .setTexts("ids", entities, EntityRef::id)
                     .set("instance", instance)
                     .set("attachment", attachment.no())
                     .set("queue", attachment.child());

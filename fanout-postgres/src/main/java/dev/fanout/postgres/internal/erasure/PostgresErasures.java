@@ -45,7 +45,9 @@ public record PostgresErasures(StoreContext storeContext) implements Erasures {
         return longTransaction(what, connection -> {
             try {
                 return storeContext.beginDurably(connection, "erasure/erase-entities", call -> {
-                    call.setEntities(entities)
+                    call.setTexts("tenants", entities, EntityRef::tenant)
+                            .setTexts("types", entities, EntityRef::type)
+                            .setTexts("ids", entities, EntityRef::id)
                             .set("event_limit", EVENTS_PER_TRANSACTION)
                             .set("wake_channels", wakeChannels);
                     return call.query(row -> new Batch(row.getInt(1), row.getInt(2)))
