@@ -110,9 +110,10 @@ enum BrokenEngine {
 
     STATEMENT_TIMEOUT_NOT_HELD(
             "other entities pass an event of a joining child whose statement has reached the timeout",
-            "dev.fanout.internal.failure.FailurePolicy",
-            "!isStatementTimeout(chain)",
-            "true",
+            "dev.fanout.internal.dispatch.HoldPolicy",
+            "policy.isPermanent(failure)",
+            "policy.isPermanent(failure) || (failure instanceof Outcome.Failed failed"
+                    + " && failed.cause() instanceof dev.fanout.HandlerTimeoutException)",
             Use.APPEND_ORDER),
 
     TENANTS_PASS_CATALOGUE(
@@ -604,6 +605,7 @@ enum BrokenEngine {
                     BROKEN_ORDER_FORGOTTEN,
                     STATEMENT_TIMEOUT_NOT_HELD,
                     TENANTS_PASS_CATALOGUE,
+                    SKIPPED_TYPE_IGNORED,
                     PARKED_TYPE_FORGOTTEN -> OneJoinPhase.class;
             case GAINED_SOURCE_IGNORED, PRUNED_TYPES_IGNORED -> OneWideningPhase.class;
             case LIST_BLAMES_FIRST_EVENT, LIST_TOO_LONG -> OneListRun.class;
