@@ -147,7 +147,7 @@ public final class ChildTombstoneRouter {
         }
         // MUST pass the last tombstone after an earlier one: a store that compares versions ignores those that it has.
         boolean mayHold = known.unrecorded() || declinable.containsKey(entity) || mayBeUntracked(tombstone, known);
-        if (!(mayHold || mayOutliveRebuild(tombstone, known)) || declined.containsKey(entity)) {
+        if (!(mayHold || mayOutliveRebuild(tombstone, known, filter)) || declined.containsKey(entity)) {
             return false;
         }
         List<Filter> filters = known.hadOtherFilter() ? List.of() : filter.declaratives();
@@ -166,10 +166,10 @@ public final class ChildTombstoneRouter {
      * A rebuild drops the gates, but a sink's reset may empty nothing, and {@code SIDE_EFFECTS} needs none. A child that routes
      * by type needs no precaution, because its filter accepts the tombstones that it has a method for.
      */
-    private boolean mayOutliveRebuild(LogRecord tombstone, OfChild known) {
+    private boolean mayOutliveRebuild(LogRecord tombstone, OfChild known, ChildFilter filter) {
         return !routing.mayRouteByType()
                 && (beforeRebuild.versions().getOrDefault(tombstone.entityNo(), Long.MAX_VALUE) < known.erasedVersion()
-                        || (partition.readsHistory() && !tombstone.event().replayed()));
+                        || (partition.readsHistory() && !tombstone.event().replayed() && filter.testsTypeOnly()));
     }
 
     /**

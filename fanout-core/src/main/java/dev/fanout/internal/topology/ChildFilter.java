@@ -107,7 +107,9 @@ public record ChildFilter(
 
     /** Returns whether the result depends on nothing but the event's type. */
     public boolean testsTypeOnly() {
-        return function == null
+        return (function == null
+                        || (function instanceof AllOf all
+                                && all.filters().stream().allMatch(ChildFilter::testsTypeOnly)))
                 && (declarative == null || declarative.conditions().isEmpty());
     }
 

@@ -137,6 +137,21 @@ class ErasureInRebuildTest extends VirtualScene {
         }
     }
 
+    @Test
+    void a_rebuild_with_side_effects_passes_no_tombstone_of_an_entity_that_a_condition_excludes() {
+        Filter others = Filter.type("changed").where("payload.kind").equalTo("other");
+        try (var fanout = start(c -> c.filter(others).projection(new Topic()))) {
+            append(fanout, "a");
+            time.pass(MINUTE);
+            fanout.erase(ASSET);
+            time.pass(MINUTE);
+
+            rebuild(fanout, Option.SIDE_EFFECTS);
+
+            assertThat(applied).isEmpty();
+        }
+    }
+
     private void assertErasureSurvivesRebuild(UnaryOperator<ChildSpec<MemoryTransaction>> child, Option... options) {
         try (var fanout = start(c -> child.apply(c.filter(Filter.type("changed"))))) {
             append(fanout, "a");
