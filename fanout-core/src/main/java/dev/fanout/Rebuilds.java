@@ -142,8 +142,8 @@ public interface Rebuilds<T> {
      *
      * @param child the child's name
      * @return false if no rebuild was running
-     * @throws StartRefusedException if a rebuild in place has not yet reached an event that was parked when it began,
-     *     whose side effects a cancel would lose; the message names the event, and the rebuild continues
+     * @throws StartRefusedException if a rebuild in place without {@link Option#SIDE_EFFECTS} has not yet reached an event
+     *     that was parked when it began, whose side effects a cancel would lose; the message names the event, and the rebuild continues
      */
     boolean cancel(String child);
 

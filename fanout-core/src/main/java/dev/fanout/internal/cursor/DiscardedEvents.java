@@ -59,11 +59,11 @@ final class DiscardedEvents {
         requested.set(true);
     }
 
-    /** Returns a mutable map, by position, of the records that are given up and whose entity meets a condition. */
-    Map<Long, Disposition> among(List<LogRecord> records, Predicate<Long> entities) {
+    /** Returns a mutable map, by position, of the records that are given up and meet a condition. */
+    Map<Long, Disposition> among(List<LogRecord> records, Predicate<LogRecord> condition) {
         Map<Long, Disposition> found = new HashMap<>();
         for (LogRecord one : accepted.isEmpty() ? List.<LogRecord>of() : records) {
-            if (accepted.contains(new Key(one.entityNo(), one.event().version())) && entities.test(one.entityNo())) {
+            if (accepted.contains(new Key(one.entityNo(), one.event().version())) && condition.test(one)) {
                 found.put(one.position(), Disposition.DISCARDED);
             }
         }

@@ -84,7 +84,7 @@ record PageAdmission(
         Map<Long, Gate> parked = new HashMap<>(filter.defersParked() ? gatesOf(chosen, Map.of()) : Map.of());
         parked.values().removeIf(gate -> !gate.parked());
         // The event of a parked entity is counted as parked here, and as discarded when it is released.
-        var rejected = discarded.among(chosen, entity -> !cursor.gate(entity).parked());
+        var rejected = discarded.among(chosen, record -> !countsAsParked(record));
         ChildFilterRunner.FilterResult result = filter.filter(chosen, rejected, parked.keySet());
         List<LogRecord> examined = result.examined();
         DeferredEventException deferral = result.deferral();
@@ -104,6 +104,12 @@ record PageAdmission(
                     .forEach(retryTracker::drop);
         }
         return examined.size() < chosen.size() ? chosen.get(examined.size()).position() : end;
+    }
+
+    /** An entity may be parked for a later event, after an earlier owner has released this one and applied the next. */
+    private boolean countsAsParked(LogRecord record) {
+        Gate gate = cursor.gate(record.entityNo());
+        return gate.parked() && (window.isLatestOnly() || record.event().version() > gate.version());
     }
 
     /**
@@ -168,7 +174,7 @@ record PageAdmission(
     /** A skipped record may be the only one that shows a join, and later events MUST NOT have passed it when it is admitted. */
     private void countSkipped(LogRecord record) {
         if (filter.childFilter().passesType(filter.upcasters().finalType(record.event()))) {
-            window.typesAccepted().add(record);
+            window.typesExpected().add(record);
         }
     }
 
@@ -177,7 +183,7 @@ record PageAdmission(
      * behind the first. The result ends at an event for which the filter fails.
      */
     List<Slot> filterParked(List<LogRecord> events) {
-        var rejected = discarded.among(events, entity -> true);
+        var rejected = discarded.among(events, _ -> true);
         ChildFilterRunner.FilterResult result = filter.filter(events, rejected, Set.of());
         List<Slot> slots = slots(result, rejected, Source.PARKED);
         if (result.deferral() != null && result.failures().isEmpty()) {

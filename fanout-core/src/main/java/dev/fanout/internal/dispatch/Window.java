@@ -47,6 +47,7 @@ public final class Window {
 
     private final EntityTypes read = new EntityTypes();
     private final EntityTypes accepted = new EntityTypes();
+    private final EntityTypes expected = new EntityTypes();
     private final MemoryBudget memoryBudget;
     private final int threads;
     private final boolean latestOnly;
@@ -82,9 +83,14 @@ public final class Window {
         return read;
     }
 
-    /** Returns the entity types of the events that have passed the filter, and of the skipped ones whose type it accepts. */
+    /** Returns the entity types of the events that have passed the filter. */
     public EntityTypes typesAccepted() {
         return accepted;
+    }
+
+    /** Like {@link #typesAccepted}, and with the skipped events whose type the filter accepts. It may still reject those. */
+    public EntityTypes typesExpected() {
+        return expected;
     }
 
     /** Returns the records that are neither in the window nor settled. */
@@ -163,6 +169,7 @@ public final class Window {
                 slot.settles(entity.waiting.removeLast());
             }
             accepted.add(slot.record);
+            expected.add(slot.record);
             entity.version = slot.version();
             entity.waiting.add(slot);
         } else if (slot.isRedelivery() && last != null) {

@@ -169,9 +169,25 @@ class JoinedOrderTest extends VirtualScene {
         assertThat(seen()).hasSize(401).containsSubsequence("o-late", "o200");
     }
 
+    @Test
+    void a_skipped_event_that_a_function_rejects_lets_no_failure_hold_the_partition() {
+        startSlowWithImport(DEFAULT, child -> child.filter("orders"));
+        Function<Event, Exception> slow = failure;
+        failure = event -> event.entity().id().equals("o350") ? new IllegalStateException("a bug") : slow.apply(event);
+        append(Append.to("product", "p1").event("order.priced", null));
+        send("bolt", "o-late");
+        time.pass(MINUTE.multipliedBy(3));
+
+        assertThat(seen()).hasSize(400).contains("o-late").doesNotContain("o350");
+    }
+
     private void startSlowWithImport(String tenant) {
+        startSlowWithImport(tenant, child -> child);
+    }
+
+    private void startSlowWithImport(String tenant, UnaryOperator<ChildSpec<MemoryTransaction>> options) {
         settings = settings.slabRecords(64);
-        start(child -> child.filter(Filter.type("order.*")));
+        start(child -> options.apply(child.filter(Filter.type("order.*"))));
         failure = _ -> {
             time.pass(Duration.ofMillis(200));
             return null;
@@ -323,7 +339,9 @@ class JoinedOrderTest extends VirtualScene {
     }
 
     private void start(UnaryOperator<ChildSpec<MemoryTransaction>> options) {
-        FanoutBuilder<MemoryTransaction> builder = Fanout.builder(connect()).settings(settings);
+        FanoutBuilder<MemoryTransaction> builder = Fanout.builder(connect())
+                .settings(settings)
+                .filter("orders", event -> event.entity().type().equals("order"));
         if (!sales.apply(StreamSpec.named("sales")).included().isEmpty()) {
             builder = builder.stream("prices", stream -> stream.entities("product"));
         }

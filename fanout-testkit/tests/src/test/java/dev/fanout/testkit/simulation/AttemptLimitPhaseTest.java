@@ -15,8 +15,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 class AttemptLimitPhaseTest {
 
     static LongStream seeds() {
-        // In the last two, a process crashes after a discard and before its cursor has passed the event.
-        return LongStream.concat(LongStream.range(0, Long.getLong("fanout.seeds", 50)), LongStream.of(209, 241));
+        // In the last three, a process crashes after a discard and before its cursor has passed the event.
+        return LongStream.concat(LongStream.range(0, Long.getLong("fanout.seeds", 50)), LongStream.of(209, 241, 868));
     }
 
     @ParameterizedTest

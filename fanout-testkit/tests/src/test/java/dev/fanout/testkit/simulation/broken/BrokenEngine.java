@@ -126,7 +126,7 @@ enum BrokenEngine {
     SKIPPED_TYPE_IGNORED(
             "tenants take turns although the reader has skipped an event of a second entity type",
             "dev.fanout.internal.cursor.PageAdmission",
-            "window.typesAccepted().add(record);",
+            "window.typesExpected().add(record);",
             "",
             Use.APPEND_ORDER),
 
@@ -288,8 +288,8 @@ enum BrokenEngine {
     ITEM_IN_FLIGHT_OVERTAKEN(
             "the claim of a named instance takes an entity's later event while an earlier one is in flight",
             "dev.fanout.testkit.memory.ClaimTable",
-            "busy.contains(item.entityNo())",
-            "false",
+            "!busy.contains(one.entityNo())",
+            "true",
             Use.QUEUES),
 
     NEWEST_EVENT_PRUNED(
@@ -609,7 +609,7 @@ enum BrokenEngine {
                     PARKED_TYPE_FORGOTTEN -> OneJoinPhase.class;
             case GAINED_SOURCE_IGNORED, PRUNED_TYPES_IGNORED -> OneWideningPhase.class;
             case LIST_BLAMES_FIRST_EVENT, LIST_TOO_LONG -> OneListRun.class;
-            case CLAIM_AHEAD_COUNTS -> OneClaimAheadPhase.class;
+            case CLAIM_AHEAD_COUNTS, ITEM_IN_FLIGHT_OVERTAKEN -> OneClaimAheadPhase.class;
             case ATTEMPTS_FORGOTTEN_AT_TAKEOVER -> OneAttemptLimitPhase.class;
             default -> callBound != null ? OneSlowHandlerPhase.class : OneSeed.class;
         };
