@@ -49,7 +49,7 @@ final class NewestParkedEventSearch {
         }
         // The newest event supersedes the unsettled ones, which are neither upcast nor filtered.
         long found = newest == null ? 0 : newest.version();
-        var discarded = admission.discarded().among(firstPage, entity -> true);
+        var discarded = admission.discarded().among(firstPage, _ -> true);
         List<Slot> page = new ArrayList<>();
         for (LogRecord one : firstPage) {
             long version = one.event().version();
