@@ -7,7 +7,7 @@
 
   <groupId>dev.fanout</groupId>
   <artifactId>fanout-parent</artifactId>
-  <version>0.14.0</version>
+  <version>0.15.0</version>
   <packaging>pom</packaging>
   <name>fanout</name>
   <description>A transactional outbox for PostgreSQL, with ordered delivery to projections and queues.</description>

@@ -6,7 +6,7 @@
   <parent>
     <groupId>dev.fanout</groupId>
     <artifactId>fanout-parent</artifactId>
-    <version>0.14.0</version>
+    <version>0.15.0</version>
     <relativePath>../../../pom.xml</relativePath>
   </parent>
   <artifactId>fanout-console-spring-tests</artifactId>

@@ -12,7 +12,7 @@
   </parent>
   <groupId>dev.fanout</groupId>
   <artifactId>startup-applications</artifactId>
-  <version>0.14.0</version>
+  <version>0.15.0</version>
   <packaging>pom</packaging>
   <description>Not published: the applications of the benchmark group startup.</description>
 

@@ -6,7 +6,7 @@
   <parent>
     <groupId>dev.fanout</groupId>
     <artifactId>startup-applications</artifactId>
-    <version>0.14.0</version>
+    <version>0.15.0</version>
   </parent>
   <artifactId>startup-bare</artifactId>
 </project>
