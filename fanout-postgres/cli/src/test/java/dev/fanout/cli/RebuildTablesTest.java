@@ -35,7 +35,6 @@ class RebuildTablesTest {
     }
 
     @Test
-    @Tag("core")
     void the_default_announces_a_copy_and_reports_both_counts() {
         database.execute("insert into sale values ('by hand')");
 

@@ -35,7 +35,6 @@ import tools.jackson.databind.json.JsonMapper;
  */
 @FanoutTest
 @Tag("long")
-@Tag("core")
 @Timeout(240)
 class ReleasedInterfaceTest {
 

@@ -29,7 +29,6 @@ class SettingsCommandTest {
     private Map<String, String> environment = Map.of();
 
     @Test
-    @Tag("core")
     void the_effective_settings_follow_a_deploy_and_outlast_the_application(TestDatabase database) throws Exception {
         database.reset();
         environment = Run.environment(database);

@@ -23,7 +23,6 @@ class TimersCommandTest {
     private Map<String, String> environment = Map.of();
 
     @Test
-    @Tag("core")
     void timers_are_listed_by_entity_key_tenant_and_refusal(TestDatabase database) throws Exception {
         database.reset();
         environment = Run.environment(database);

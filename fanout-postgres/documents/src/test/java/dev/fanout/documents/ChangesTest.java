@@ -25,7 +25,6 @@ import org.postgresql.copy.CopyManager;
 /** Changes the tables of one running definition in every way, and compares the store with the view after each test. */
 @FanoutTest
 @Tag("long")
-@Tag("core")
 class ChangesTest {
 
     private static TestDatabase database;

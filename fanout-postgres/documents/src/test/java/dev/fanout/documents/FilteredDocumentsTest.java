@@ -76,7 +76,6 @@ class FilteredDocumentsTest {
     }
 
     @Test
-    @Tag("core")
     void a_document_that_turns_private_is_deleted_once_and_returns() {
         Sink declarative = new Sink();
         Sink function = new Sink();

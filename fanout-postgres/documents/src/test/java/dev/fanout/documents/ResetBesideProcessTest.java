@@ -47,7 +47,6 @@ class ResetBesideProcessTest {
     }
 
     @Test
-    @Tag("core")
     void a_reset_is_refused_while_another_process_has_a_live_node(TestDatabase database) throws Exception {
         AtomicInteger cleaned = new AtomicInteger();
         try (Fanout<Connection> test = orders(database.pool(4)).build();

@@ -20,7 +20,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Checks that triggers let every write succeed, and that they serve several versions of a definition. */
 @FanoutTest
 @Tag("long")
-@Tag("core")
 class TriggerTest {
 
     private static final String WRITES =

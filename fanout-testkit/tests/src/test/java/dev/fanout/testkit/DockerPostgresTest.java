@@ -35,7 +35,6 @@ class DockerPostgresTest {
     private String classPath = System.getProperty("java.class.path");
 
     @Test
-    @Tag("core")
     void the_daemon_that_testcontainers_finds_runs_the_server_by_default() throws Exception {
         try (FakeDockerDaemon daemon = new FakeDockerDaemon(NOTHING)) {
             assertThat(startServer(daemon))

@@ -22,7 +22,6 @@ class TestPropertyTest {
     }
 
     @Test
-    @Tag("core")
     void the_testkit_keeps_a_value_that_the_user_has_set() {
         ChildJvm.Builder user = ChildJvm.running(User.class).property("dev.fanout.test", "false");
 

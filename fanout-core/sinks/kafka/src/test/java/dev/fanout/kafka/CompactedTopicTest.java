@@ -47,7 +47,6 @@ class CompactedTopicTest {
     private final Broker broker = Broker.shared();
     private final String prefix = UUID.randomUUID() + "-";
 
-    @Tag("core")
     @ParameterizedTest
     @ValueSource(strings = {"compact", "compact,delete"})
     void a_null_record_follows_the_first_deletion_of_a_new_sink(String policy) throws Exception {

@@ -121,7 +121,6 @@ class KafkaRunnerProblemsTest {
         assertThat(second.problems()).anyMatch(problem -> problem.contains("no longer has offset 1"));
     }
 
-    @Tag("core")
     @ParameterizedTest
     @ValueSource(strings = {"classic", "consumer"})
     void a_start_without_an_offset_is_listed_for_the_partitions_that_have_lost_records(String protocol) {

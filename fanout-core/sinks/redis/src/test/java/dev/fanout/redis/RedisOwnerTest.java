@@ -69,7 +69,6 @@ class RedisOwnerTest {
     }
 
     @Test
-    @Tag("core")
     void another_database_writes_nothing_and_delivers_everything_to_its_own_store() throws Exception {
         RedisSink same = sink();
         Fanout<Connection> production = start(newDatabase(), same);

@@ -39,7 +39,6 @@ import org.springframework.core.io.support.SpringFactoriesLoader;
 /** Starts an application with {@code fanout.migration=flyway}, whose own role may create nothing. */
 @FanoutTest
 @Tag("long")
-@Tag("core")
 class FlywayMigrationTest {
 
     private final TestDatabase database;

@@ -13,7 +13,6 @@ import org.springframework.test.context.TestContextManager;
 class TestPropertyTest {
 
     @Test
-    @Tag("core")
     void a_spring_test_without_an_annotation_of_fanout_is_declared_a_test_before_its_context_starts() {
         try (ChildJvm jvm = ChildJvm.running(OwnDatabase.class).start()) {
             assertThat(jvm.awaitLine("values: (.*)", Duration.ofMinutes(2)).group(1))

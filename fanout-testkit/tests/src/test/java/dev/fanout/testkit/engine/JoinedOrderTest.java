@@ -86,7 +86,6 @@ class JoinedOrderTest extends VirtualScene {
     }
 
     @ParameterizedTest
-    @Tag("core")
     @CsvSource({"default, inferred", "catalogue, true"})
     void tenants_keep_their_order_with_a_shared_catalogue_after_a_migration(String catalogue, String joins) {
         start(declared(joins));
@@ -148,7 +147,6 @@ class JoinedOrderTest extends VirtualScene {
 
     /** The event types suggest one entity type, and the reader skips the only event of another with its tenant's import. */
     @ParameterizedTest
-    @Tag("core")
     @CsvSource({"default, bolt", "acme, default"})
     void an_order_waits_for_a_price_that_the_reader_has_skipped(String importing, String other) {
         startSlowWithImport(importing);

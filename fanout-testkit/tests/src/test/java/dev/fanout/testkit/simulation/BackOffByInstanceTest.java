@@ -37,7 +37,6 @@ class BackOffByInstanceTest {
     }
 
     @ParameterizedTest
-    @Tag("core")
     @ValueSource(ints = {2, 3})
     void hanging_endpoints_leave_one_of_few_threads_free(int threads) {
         List<Endpoint> all = scene.register("t", 5, 1, 1);

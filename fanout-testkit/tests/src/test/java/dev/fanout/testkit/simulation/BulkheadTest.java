@@ -34,7 +34,6 @@ class BulkheadTest {
     }
 
     @ParameterizedTest
-    @Tag("core")
     @ValueSource(ints = {10, 600})
     void a_password_reset_passes_deferred_reminders_of_its_instance(int seconds) {
         List<Endpoint> one = scene.register("t", 2, 1, 8).subList(0, 1);
@@ -50,7 +49,6 @@ class BulkheadTest {
 
     /** A single thread needs 24 s for the damaged files, and a quarter of its time goes to their retries. */
     @ParameterizedTest
-    @Tag("core")
     @CsvSource({"8, 5", "2, 18", "1, 33"})
     void good_files_follow_files_that_are_rejected_slowly(int threads, int seconds) {
         List<Endpoint> one = scene.register("t", 2, 1, 8).subList(0, 1);
@@ -73,7 +71,6 @@ class BulkheadTest {
     }
 
     @ParameterizedTest
-    @Tag("core")
     @CsvSource({"8, 2, 4", "8, 6, 0", "16, 4, 8", "4, 1, 2"})
     void a_timeout_beside_long_imports_leaves_no_thread_idle(int threads, int importsOfA, int importsOfB) {
         List<Endpoint> all = scene.register("t", 2, 1, 16);

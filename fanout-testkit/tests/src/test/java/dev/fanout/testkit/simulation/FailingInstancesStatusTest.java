@@ -35,7 +35,6 @@ class FailingInstancesStatusTest {
     }
 
     @Test
-    @Tag("core")
     void a_few_dead_endpoints_stay_a_warning_after_a_deploy() {
         List<Endpoint> all = scene.register("t", 300, 1, 1);
         all.subList(0, 12).forEach(one -> scene.answers.put(one, scene::refuse));

@@ -30,7 +30,6 @@ class ReplicatedConsumersTest {
     }
 
     @ParameterizedTest
-    @Tag("core")
     @ValueSource(booleans = {false, true})
     void five_failing_jobs_beside_successful_ones_are_no_outage(boolean named) {
         List<Endpoint> one = scene.register("t", 1, 1, 8);

@@ -95,7 +95,6 @@ class DocumentDeletionMethodsTest {
         pool.close();
     }
 
-    @Tag("core")
     @ParameterizedTest
     @ValueSource(classes = {Handler.class, JoiningHandler.class, View.class, Jobs.class, Typed.class})
     void the_start_is_refused(Class<?> reader) {

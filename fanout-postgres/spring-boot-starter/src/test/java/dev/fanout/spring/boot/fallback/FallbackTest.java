@@ -198,7 +198,6 @@ class FallbackTest {
     }
 
     @Test
-    @Tag("core")
     void the_fallback_runs_once_after_three_failures_and_later_events_follow() {
         assertThreeFailuresAndTheFallback(false);
     }

@@ -73,7 +73,6 @@ class SqlErrorValuesTest {
     }
 
     @Test
-    @Tag("core")
     void only_a_listener_sees_the_address_with_jdbc(TestDatabase database) {
         assertHidden(database, false);
     }

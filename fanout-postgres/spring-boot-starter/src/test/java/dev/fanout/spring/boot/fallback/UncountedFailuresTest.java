@@ -255,7 +255,6 @@ class UncountedFailuresTest {
     }
 
     @Test
-    @Tag("core")
     void a_migration_that_locks_the_table_fails_no_purchase() throws SQLException {
         assertPaidAfterMigration(false);
     }

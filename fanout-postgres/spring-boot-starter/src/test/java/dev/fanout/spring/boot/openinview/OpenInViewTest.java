@@ -77,7 +77,6 @@ import org.springframework.web.context.request.ServletWebRequest;
 /** Waits inside the interceptor that Spring Boot installs for {@code spring.jpa.open-in-view}. */
 @FanoutTest
 @Tag("long")
-@Tag("core")
 class OpenInViewTest {
 
     private static final int POOL_SIZE = 10;

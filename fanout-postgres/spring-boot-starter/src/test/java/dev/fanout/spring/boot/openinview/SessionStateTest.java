@@ -141,7 +141,6 @@ class SessionStateTest {
     }
 
     @Test
-    @Tag("core")
     void a_policy_keeps_the_connection_and_its_tenant() throws Exception {
         createPolicy();
         inView(() -> {

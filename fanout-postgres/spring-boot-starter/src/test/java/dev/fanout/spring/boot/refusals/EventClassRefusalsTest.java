@@ -79,7 +79,6 @@ class EventClassRefusalsTest {
     }
 
     @Test
-    @Tag("core")
     void a_property_that_a_concrete_class_lacks_is_refused_at_the_start() {
         assertRefused(runner(MisspelledEvents.class), "PlacedOnline", "id = \"orderId\"");
     }
@@ -207,7 +206,6 @@ class EventClassRefusalsTest {
     }
 
     @Test
-    @Tag("core")
     void a_subclass_that_would_lose_a_property_is_refused_at_the_start() {
         assertRefused(
                 runner(InheritingEvents.class, TakesPayments.class),
@@ -302,7 +300,6 @@ class EventClassRefusalsTest {
     }
 
     @Test
-    @Tag("core")
     void a_subclass_outside_the_scanned_packages_is_refused_at_each_publication() {
         runner(InheritingEvents.class, TakesOthers.class, TakesReviews.class).run(context -> {
             for (Object event : List.of(new Grandchild(), new Grandchild(), new Rated("1"))) {

@@ -118,7 +118,6 @@ class TablesAdoptionTest {
     }
 
     @Test
-    @Tag("core")
     void a_forgotten_former_name_is_refused_and_declaring_it_keeps_the_total() {
         shop.start(List.of(Adding.class), "name=takings").publish(10);
         awaitTotal(10);

@@ -181,7 +181,6 @@ class TablesCacheTest {
     }
 
     @Test
-    @Tag("core")
     void the_copies_bypass_the_caches_and_the_switch_clears_them() {
         shop.start(BEANS).sell(3);
         assertThat(total()).isEqualTo(3);

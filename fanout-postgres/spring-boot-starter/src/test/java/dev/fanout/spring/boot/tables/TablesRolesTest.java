@@ -204,7 +204,6 @@ class TablesRolesTest {
     }
 
     @Test
-    @Tag("core")
     void no_role_reads_more_in_a_copy_than_in_its_table() throws SQLException {
         execute("""
                 grant @owner to @app;

@@ -45,7 +45,6 @@ class TablesRowCountTest {
     }
 
     @Test
-    @Tag("core")
     void rows_from_before_the_first_event_hold_the_switch_until_their_loss_is_accepted() {
         shop.start().sell(60);
         addOlderRows(40);

@@ -37,6 +37,7 @@ import org.springframework.transaction.support.TransactionTemplate;
 /** A read model under row security, whose data source sets the thread's tenant on each borrowed connection. */
 @FanoutTest
 @Tag("long")
+@Tag("core")
 class RowSecurityTenantsTest {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(60);

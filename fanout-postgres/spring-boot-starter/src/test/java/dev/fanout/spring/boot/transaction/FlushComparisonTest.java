@@ -35,7 +35,6 @@ import org.springframework.transaction.annotation.Propagation;
 /** Compares what JPA writes, and how its transactions fail, with plain Spring and with fanout. */
 @FanoutTest
 @Tag("long")
-@Tag("core")
 class FlushComparisonTest {
 
     /** Each transaction gets its own row. */

@@ -22,7 +22,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 @Tag("long")
-@Tag("core")
 class JpaDeliveryTransactionTest extends DeliveryTransactionContract {
 
     @Override

@@ -118,7 +118,6 @@ class ListHandlerKillTest {
     }
 
     @Test
-    @Tag("core")
     void rows_written_with_jdbc_equal_the_model() {
         run(false);
     }

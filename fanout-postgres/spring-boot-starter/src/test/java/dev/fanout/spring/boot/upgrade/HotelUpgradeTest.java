@@ -59,7 +59,6 @@ class HotelUpgradeTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    @Tag("core")
     void the_failed_events_keep_their_state_and_each_event_applies_once(boolean restored) throws Exception {
         if (!restored) {
             database.execute(PaymentUpgradeTest.ADOPT_DATABASE);

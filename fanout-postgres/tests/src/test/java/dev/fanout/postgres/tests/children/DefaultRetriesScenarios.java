@@ -60,6 +60,7 @@ abstract class DefaultRetriesScenarios<T> extends MaxAttemptsFixture<T> {
 
     @ParameterizedTest
     @CsvSource({"false,false", "false,true", "true,true"})
+    @Tag("core")
     void a_restart_retries_at_once_also_a_payload_that_does_not_decode(boolean transactional, boolean undecodable)
             throws Exception {
         ChildSpec<T> child = child(transactional).retrySchedule(NEVER);

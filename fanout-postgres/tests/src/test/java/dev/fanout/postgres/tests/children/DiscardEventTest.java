@@ -27,7 +27,6 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** A ticket's first event fails, and a good one waits behind it. */
 @FanoutTest
 @Tag("long")
-@Tag("core")
 class DiscardEventTest {
 
     private static final EntityRef TICKET = EntityRef.of("asset", "ticket");

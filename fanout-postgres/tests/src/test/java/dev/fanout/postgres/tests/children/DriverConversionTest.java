@@ -61,7 +61,6 @@ class DriverConversionTest {
     }
 
     @Test
-    @Tag("core")
     void the_same_state_from_the_server_is_a_fault_of_the_setup(TestDatabase database) throws Exception {
         try (Connection connection = database.connect();
                 PreparedStatement cast = connection.prepareStatement("select now()::boolean")) {

@@ -17,7 +17,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.function.UnaryOperator;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -42,7 +41,6 @@ abstract class EventOutcomeScenarios<T> extends MaxAttemptsFixture<T> {
         throw new UnsupportedOperationException("these tests keep no journal");
     }
 
-    @Tag("core")
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void a_fallback_shows_with_its_attempts_and_its_cause_until_an_erasure(boolean transactional) throws Exception {
@@ -123,7 +121,6 @@ abstract class EventOutcomeScenarios<T> extends MaxAttemptsFixture<T> {
         assertThat(labels()).isEmpty();
     }
 
-    @Tag("core")
     @ParameterizedTest
     @ValueSource(strings = {"plain", "transactional", "concurrent", "latestOnly"})
     void the_events_of_a_discarded_entity_stay_discarded_after_a_success_and_a_restart(String kind) throws Exception {
@@ -157,7 +154,6 @@ abstract class EventOutcomeScenarios<T> extends MaxAttemptsFixture<T> {
     }
 
     @Test
-    @Tag("core")
     void a_queue_shows_the_most_urgent_state_of_its_instances() throws Exception {
         start(ChildSpec.<T>named(CHILD).of("orders").queue());
         append("8");

@@ -31,7 +31,6 @@ import org.junit.jupiter.api.Test;
  */
 @FanoutTest
 @Tag("long")
-@Tag("core")
 class FilterOverALongRangeTest {
 
     private static final int RECORDS = Integer.getInteger("fanout.filtered", 50_000);

@@ -29,7 +29,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests that the deadlock guard watches a transaction with a single list, and that a mutant without it is caught. */
 @FanoutTest
 @Tag("long")
-@Tag("core")
 class ListDeadlockTest {
 
     private static final Path EVENT_LOOP =

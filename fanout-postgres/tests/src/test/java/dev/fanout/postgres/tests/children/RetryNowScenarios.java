@@ -17,7 +17,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -30,7 +29,6 @@ abstract class RetryNowScenarios<T> extends MaxAttemptsFixture<T> {
     }
 
     @Test
-    @Tag("core")
     void the_outlook_follows_the_stored_limit_and_schedule() throws Exception {
         start(withFallback(false, 3).retrySchedule(NEVER, NEVER.multipliedBy(2)));
         append("7");

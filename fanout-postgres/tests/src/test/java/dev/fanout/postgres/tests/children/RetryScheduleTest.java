@@ -29,7 +29,6 @@ import org.junit.jupiter.api.Test;
 /** The first interval is short. The tests backdate failures to reach the second one. */
 @FanoutTest
 @Tag("long")
-@Tag("core")
 class RetryScheduleTest {
 
     private static final Duration[] SCHEDULE = {Duration.ofMillis(100), Duration.ofHours(1)};

@@ -41,7 +41,6 @@ import org.junit.jupiter.api.Test;
  * the profile {@code volume} says a minute.
  */
 @Tag("long")
-@Tag("core")
 class ServerDownTest {
 
     private static final Duration DOWN = Duration.ofSeconds(Integer.getInteger("fanout.down", 5));

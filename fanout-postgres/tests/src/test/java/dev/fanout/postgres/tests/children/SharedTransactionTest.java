@@ -37,7 +37,6 @@ import org.postgresql.PGConnection;
 /** A transactional projection records each order and sends a mail, which a rollback would repeat. */
 @FanoutTest
 @Tag("long")
-@Tag("core")
 class SharedTransactionTest {
 
     private static final int ORDERS = 80;

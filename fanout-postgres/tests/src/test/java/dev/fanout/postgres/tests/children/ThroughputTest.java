@@ -104,6 +104,7 @@ class ThroughputTest {
     }
 
     @Test
+    @Tag("core")
     void latest_only_skips_what_is_superseded_and_never_the_newest() {
         try (Yard yard = Yard.with(database, child -> child.projection(table).latestOnly())) {
             for (int round = 0; round < 30; round++) {

@@ -83,7 +83,6 @@ class PostgresUpgradeTest {
     }
 
     @Test
-    @Tag("core")
     void the_steps_for_pg_upgrade_lose_nothing() throws Exception {
         ManualSteps steps = new ManualSteps("With pg_upgrade", source, target, NEW_BINARIES);
         boolean checksums = source.text("show data_checksums").equals("on");
@@ -120,7 +119,6 @@ class PostgresUpgradeTest {
     }
 
     @Test
-    @Tag("core")
     void a_running_application_loses_nothing_if_the_sequences_are_forgotten() throws Exception {
         ManualSteps steps = replicate();
         nodePool.disconnect();

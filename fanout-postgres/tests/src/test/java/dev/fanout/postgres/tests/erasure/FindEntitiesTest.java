@@ -39,7 +39,6 @@ class FindEntitiesTest extends ErasureFixture {
     }
 
     @Test
-    @Tag("core")
     void the_entities_that_name_an_erased_person_are_listed_until_they_are_erased() throws Exception {
         Fanout<Connection> fanout = open(shop());
         create(fanout, customer("ada"), ADA);

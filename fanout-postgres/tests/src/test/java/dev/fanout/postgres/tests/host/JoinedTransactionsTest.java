@@ -32,7 +32,6 @@ import org.springframework.transaction.support.TransactionTemplate;
 /** An append is part of whatever transaction the application runs, by whatever means it runs it. */
 @FanoutTest
 @Tag("long")
-@Tag("core")
 class JoinedTransactionsTest {
 
     private final TestDatabase database;

@@ -21,7 +21,6 @@ import org.junit.jupiter.api.Test;
 /** Guards against this failure: an append that could not be part of a transaction was silently lost. */
 @FanoutTest
 @Tag("long")
-@Tag("core")
 class RefusedConnectionsTest {
 
     private final TestDatabase database;

@@ -31,7 +31,6 @@ import org.junit.jupiter.api.Test;
  */
 @FanoutTest
 @Tag("long")
-@Tag("core")
 class AddedModelKilledTest {
 
     private final List<Sales> tenants =

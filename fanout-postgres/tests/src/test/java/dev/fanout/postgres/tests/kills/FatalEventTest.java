@@ -20,6 +20,7 @@ import org.junit.jupiter.api.Test;
 
 /** A transactional projection runs out of memory on one event, and its JVM exits. */
 @Tag("long")
+@Tag("core")
 class FatalEventTest {
 
     public static void main(String[] arguments) throws IOException {

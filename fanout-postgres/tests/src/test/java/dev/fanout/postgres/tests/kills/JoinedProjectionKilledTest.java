@@ -35,7 +35,6 @@ import org.junit.jupiter.api.Test;
  */
 @FanoutTest
 @Tag("long")
-@Tag("core")
 class JoinedProjectionKilledTest {
 
     private static final long SEED = Long.getLong("fanout.seed", 1);

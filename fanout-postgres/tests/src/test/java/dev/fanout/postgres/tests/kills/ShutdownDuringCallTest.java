@@ -21,7 +21,6 @@ import org.postgresql.ds.PGSimpleDataSource;
 /** A shutdown hook closes the engine during a suspected event's call, which ignores the interrupt. */
 @FanoutTest
 @Tag("long")
-@Tag("core")
 class ShutdownDuringCallTest {
 
     public static void main(String[] arguments) {

@@ -25,7 +25,6 @@ import org.junit.jupiter.api.Test;
 /** Tests the health of the status on PostgreSQL, where each node reports the polls of its own relays. */
 @FanoutTest
 @Tag("long")
-@Tag("core")
 class HealthTest extends HealthScenarios<Connection> {
 
     private static final String POLLED_LANES =

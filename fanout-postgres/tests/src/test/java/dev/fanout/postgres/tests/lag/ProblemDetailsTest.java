@@ -19,12 +19,10 @@ import dev.fanout.testkit.TestDatabase;
 import java.sql.Connection;
 import java.util.List;
 import java.util.Set;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A problem's details decide, unless release 0.12 wrote its row last. The updates leave such rows. */
 @FanoutTest
-@Tag("core")
 class ProblemDetailsTest {
 
     private final TestDatabase database;

@@ -29,7 +29,6 @@ import org.junit.jupiter.params.provider.EnumSource;
 /** Upgrades a schema at version 7 that has the roles of that version's script. */
 @FanoutTest
 @Tag("long")
-@Tag("core")
 class UpgradeScriptTest {
 
     /** Every effective privilege of the three roles of a schema, without the schema's name. */

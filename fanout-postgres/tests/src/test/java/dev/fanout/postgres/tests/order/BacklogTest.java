@@ -22,7 +22,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Guards against this failure: rows at the boundary of a page were lost, and paging over equal timestamps ended early. */
 @FanoutTest
 @Tag("long")
-@Tag("core")
 class BacklogTest {
 
     private static final int PAGE = 100;

@@ -33,6 +33,7 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -79,6 +80,7 @@ abstract class JoinHoldScenarios<T> {
         "true, acme, filter",
         "true, default, foreignKey"
     })
+    @Tag("core")
     void later_events_wait_until_the_failure_heals_also_after_a_restart(String joins, String tenant, String cause)
             throws Exception {
         UnaryOperator<ChildSpec<T>> options = child -> declared(joins).apply(child.filter("accepts"));
@@ -162,6 +164,7 @@ abstract class JoinHoldScenarios<T> {
         "false, acme, bug, false",
         "maxAttempts, acme, bug, true"
     })
+    @Tag("core")
     void other_entities_pass(String joins, String tenant, String cause, boolean warns) throws Exception {
         start(child -> declared(joins).apply(child.noRetryOn(ArithmeticException.class)));
         fail("c1", cause);

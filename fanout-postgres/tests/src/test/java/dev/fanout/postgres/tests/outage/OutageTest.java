@@ -30,7 +30,6 @@ import org.junit.jupiter.api.Test;
 
 /** The engine waits, reconnects and drains; the application continues and is notified once per change. */
 @Tag("long")
-@Tag("core")
 class OutageTest {
 
     private static EmbeddedPostgres server;

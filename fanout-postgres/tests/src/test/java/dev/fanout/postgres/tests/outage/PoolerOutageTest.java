@@ -73,7 +73,6 @@ class PoolerOutageTest {
     }
 
     @Test
-    @Tag("core")
     void only_a_fatal_internal_error_means_that_the_database_is_unavailable() {
         assertThat(SqlFailures.of("reading", error("FATAL", "XX000"))).isInstanceOf(StoreUnavailableException.class);
         assertThat(FailureKind.of(error("FATAL", "XX000"))).isEqualTo(FailureKind.LIKELY_OUTAGE);

@@ -31,7 +31,6 @@ import org.junit.jupiter.api.Test;
 /** Guards against this failure: leadership stayed until its timeout; a slow handler blocked everybody. */
 @FanoutTest
 @Tag("long")
-@Tag("core")
 class TakeOverTest {
 
     private static final int ROUNDS = 5;

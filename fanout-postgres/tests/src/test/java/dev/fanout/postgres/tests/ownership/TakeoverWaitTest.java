@@ -56,7 +56,6 @@ class TakeoverWaitTest {
 
     /** A reset and a repair ask in this way. */
     @Test
-    @Tag("core")
     void every_node_waits_after_a_takeover_and_none_after_a_first_claim(PostgresServer server) throws Exception {
         try (TestDatabase database = server.createDatabase();
                 Fanout<Connection> fanout = declare(database, _ -> Outcome.applied());

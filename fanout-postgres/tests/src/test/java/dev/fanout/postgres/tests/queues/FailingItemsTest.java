@@ -88,6 +88,7 @@ public class FailingItemsTest {
     }
 
     @Test
+    @Tag("core")
     void an_item_that_kills_the_process_takes_no_other_along(TestDatabase database) throws Exception {
         database.reset();
         checkKiller(database);

@@ -319,7 +319,6 @@ class QueueRecoveryCostTest extends CostFixture {
     }
 
     @Test
-    @Tag("core")
     void a_wait_for_a_hundred_applied_appends_takes_at_most_ten_statements() throws Exception {
         try (Node node = new Node(1);
                 Connection tx = node.pool.getConnection()) {

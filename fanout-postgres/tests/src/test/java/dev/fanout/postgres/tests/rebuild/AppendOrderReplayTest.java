@@ -47,7 +47,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** A child with one call at a time is rebuilt in append order, or the result says that it was not. */
 @FanoutTest
 @Tag("long")
-@Tag("core")
 class AppendOrderReplayTest {
 
     private static final String CHILD = "view";

@@ -36,7 +36,6 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -108,7 +107,6 @@ abstract class ChangedReadModelScenarios<T> {
     }
 
     @Test
-    @Tag("core")
     void an_added_event_type_is_reported_and_a_rebuild_corrects_the_rows() throws Exception {
         deploy(ORDERS, placed);
         append("order.placed:1", "order.placed:2", "order.cancelled:1", "order.noted:2");

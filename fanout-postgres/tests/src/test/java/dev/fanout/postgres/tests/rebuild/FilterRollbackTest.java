@@ -114,7 +114,6 @@ class FilterRollbackTest {
         running.clear();
     }
 
-    @Tag("core")
     @Test
     void the_fix_pays_the_refunds_of_the_rollback() throws Exception {
         the_fix_receives_the_parked_events(true, Kind.PLAIN);

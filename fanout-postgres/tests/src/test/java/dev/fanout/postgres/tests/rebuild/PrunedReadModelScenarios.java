@@ -31,7 +31,6 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -71,7 +70,6 @@ abstract class PrunedReadModelScenarios<T> {
     }
 
     @ParameterizedTest
-    @Tag("core")
     @EnumSource(names = {"WINDOW", "PRUNE_HISTORY"})
     void a_gained_type_whose_events_are_all_pruned_is_reported(Pruning how) throws Exception {
         deploy(model("order.placed"), sibling());

@@ -38,7 +38,6 @@ import org.junit.jupiter.api.Test;
 /** Invariant 12: a rebuilt projection equals the live one at the same point. */
 @FanoutTest
 @Tag("long")
-@Tag("core")
 class RebuildTest {
 
     private static final String EVENTS = """

@@ -37,7 +37,6 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -63,7 +62,6 @@ abstract class ReplayAppendsContract<T> {
     }
 
     @Test
-    @Tag("core")
     void a_rebuild_ignores_and_counts_the_appends() throws Exception {
         start(true);
 
@@ -175,7 +173,6 @@ abstract class ReplayAppendsContract<T> {
     }
 
     @Test
-    @Tag("core")
     void a_cancel_before_a_parked_event_is_refused_and_the_event_appends() throws Exception {
         start(true);
         parkTwoMoreEventsOf("o3");

@@ -28,7 +28,6 @@ import org.junit.jupiter.api.Test;
 
 /** Repartitions under load on two node processes, and kills one while a child is before its barrier. */
 @Tag("long")
-@Tag("core")
 @FanoutTest
 class RepartitionKilledTest {
 

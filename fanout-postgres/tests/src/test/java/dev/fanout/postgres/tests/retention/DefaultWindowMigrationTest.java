@@ -68,7 +68,6 @@ class DefaultWindowMigrationTest {
     }
 
     @Test
-    @Tag("core")
     void only_default_streams_with_exactly_seven_days_change_and_the_log_names_them_once() {
         try (Warnings log = new Warnings()) {
             builder().build().close();

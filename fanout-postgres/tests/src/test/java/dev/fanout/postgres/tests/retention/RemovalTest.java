@@ -46,7 +46,6 @@ import org.junit.jupiter.api.Test;
 /** Old records go while everything else runs. */
 @FanoutTest
 @Tag("long")
-@Tag("core")
 class RemovalTest {
 
     private static final int APPENDERS = 4;

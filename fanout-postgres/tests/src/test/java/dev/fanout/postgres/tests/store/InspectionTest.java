@@ -22,7 +22,6 @@ import org.junit.jupiter.api.Test;
 /** Tests the readings that are empty in a store without migrations and tables, and so are not in the contract. */
 @FanoutTest
 @Tag("long")
-@Tag("core")
 class InspectionTest {
 
     private final Storage<Connection> store;

@@ -29,7 +29,6 @@ import org.junit.jupiter.api.Test;
 
 @FanoutTest
 @Tag("long")
-@Tag("core")
 class LeasesTest {
 
     private static final String CHILD = "child/search/0";

@@ -18,7 +18,6 @@ import org.postgresql.ds.PGSimpleDataSource;
 /** Guards against this failure: a listener that was deaf for sixteen minutes, and one that was lost and spun, or never came back. */
 @FanoutTest
 @Tag("long")
-@Tag("core")
 class ListenerLossTest {
 
     private static final String LISTENERS =

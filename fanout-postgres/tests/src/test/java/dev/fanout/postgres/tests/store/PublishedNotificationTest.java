@@ -30,7 +30,6 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Tests the payload of a publication's notification, from the publishing statements to the listener. */
 @FanoutTest
 @Tag("long")
-@Tag("core")
 class PublishedNotificationTest {
 
     private static final String ALL = "all";

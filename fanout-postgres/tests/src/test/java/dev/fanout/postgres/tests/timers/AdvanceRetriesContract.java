@@ -29,7 +29,6 @@ import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Checks that {@link TestTime#advance} runs the retries that become due, and no others. The engines have the default settings. */
@@ -51,7 +50,6 @@ abstract class AdvanceRetriesContract<T> {
     }
 
     @Test
-    @Tag("core")
     void one_call_runs_the_retries_and_then_the_fallback() throws Exception {
         Fanout<T> fanout = start(child -> limited(child, 4).retrySchedule(ofMinutes(1), ofHours(1), ofHours(2)));
         place(fanout, "7");

@@ -29,7 +29,6 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests the tenant in which {@code cancel(tx, key)} looks for a timer. */
@@ -51,7 +50,6 @@ abstract class CancelTenantContract<T> {
     }
 
     @Test
-    @Tag("core")
     void a_handler_cancels_in_the_tenant_of_each_event() throws Exception {
         build(child -> child.transactional((event, tx) -> cancelFor(event, tx)));
         schedule("acme", "globex", "initech", DEFAULT);

@@ -37,7 +37,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Opens a dump of schema V51 that release 0.11.0 wrote. {@code ClinicDumpGenerator} describes its contents. */
 @FanoutTest
 @Tag("long")
-@Tag("core")
 class ClinicUpgradeTest {
 
     private static final String INSTANCES_FAILING = "queue_instances_failing";

@@ -34,7 +34,6 @@ class OlderNodesTest {
                     + " values (?, '1 hour', '{}', true, ?)";
 
     /** No node starts, so none can evict the dead ones. */
-    @Tag("core")
     @ParameterizedTest
     @CsvSource({"released, 7, false", "released, 7, true", "payments, 40, false", "payments, 40, true"})
     void dead_nodes_prevent_no_timer_erasure_or_repartition(

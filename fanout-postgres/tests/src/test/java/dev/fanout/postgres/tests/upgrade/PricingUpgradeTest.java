@@ -20,7 +20,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Opens a dump of schema V45 that release 0.9.0 wrote. {@code PricingDumpGenerator} describes its contents. */
 @FanoutTest
 @Tag("long")
-@Tag("core")
 class PricingUpgradeTest {
 
     @ParameterizedTest

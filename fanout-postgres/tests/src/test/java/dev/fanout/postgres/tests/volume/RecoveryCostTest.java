@@ -231,7 +231,6 @@ class RecoveryCostTest {
     }
 
     @Test
-    @Tag("core")
     void a_poll_for_retries_costs_the_same_beside_ten_times_as_many_waiting_entities() throws Exception {
         Storage<Connection> store = Storage.of(PostgresStore.of(pool));
         Attachment child = store.leases().survey().layout().attachments().get(0);

@@ -37,7 +37,6 @@ import org.junit.jupiter.api.Test;
  * compares get their events in turn, so that a slow machine adds the same periodic statements to each.
  */
 @Tag("long")
-@Tag("core")
 class QuietStreamCostTest {
 
     private static final int EVENTS = 40;

@@ -48,7 +48,6 @@ import org.postgresql.PGConnection;
  * remote from the relay.
  */
 @Tag("long")
-@Tag("core")
 class StreamWakeTest {
 
     private static final Settings SETTINGS =

@@ -41,7 +41,6 @@ class ConsoleRoleTest {
     }
 
     @Test
-    @Tag("core")
     void an_anonymous_visitor_on_loopback_can_neither_read_nor_act() throws Exception {
         try (ConfigurableApplicationContext shop = start(WEB)) {
             for (String path : List.of("", "/", "/parked", "/assets/console.css")) {

@@ -110,7 +110,6 @@ class BaseClassParameterTest {
     }
 
     @Test
-    @Tag("core")
     void every_kind_of_method_receives_the_subclasses_that_another_process_publishes() {
         List<Class<?>> all = List.of(Payment.class, Wire.class, ForeignWire.class);
 

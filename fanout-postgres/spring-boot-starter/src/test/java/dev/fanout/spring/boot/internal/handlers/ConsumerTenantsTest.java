@@ -69,7 +69,6 @@ class ConsumerTenantsTest {
     }
 
     @Test
-    @Tag("core")
     void a_consumer_without_a_tenant_runs_the_jobs_of_every_tenant() {
         runner(Mail.class)
                 .run(one -> runner(Mail.class).run(replica -> {
@@ -134,7 +133,6 @@ class ConsumerTenantsTest {
     static class Acme extends Print {}
 
     @Test
-    @Tag("core")
     void the_instance_that_another_application_has_declared_for_a_tenant_keeps_its_items_and_options() {
         runner(Mail.class).run(mail -> {
             runner(Acme.class).run(acme -> assertThat(acme).hasNotFailed());

@@ -130,7 +130,6 @@ class ErasedDeletionsTest {
     }
 
     @Test
-    @Tag("core")
     void a_published_deletion_runs_once_and_an_erasure_without_one_is_reported() {
         application(Refunds.class, View.class).run(context -> {
             for (long no = 1; no <= 21; no++) {

@@ -235,7 +235,6 @@ class ErasureMethodsTest {
     }
 
     @Test
-    @Tag("core")
     void a_read_model_that_skips_an_erasure_has_an_error_that_does_not_expire() {
         application(Addresses.class, Others.class).run(context -> {
             place(context, "1");

@@ -56,7 +56,6 @@ import org.springframework.transaction.support.TransactionTemplate;
 /** Runs applications that have {@code @FanoutHandler} methods and, unless a test sets one, no fanout property. */
 @FanoutTest
 @Tag("long")
-@Tag("core")
 class FanoutHandlerTest {
 
     sealed interface OrderEvent {}

@@ -177,7 +177,6 @@ class GainedEntityTypeTest {
     }
 
     @Test
-    @Tag("core")
     void a_handler_leaves_a_declared_stream_whose_other_readers_get_no_further_type() {
         Service old = start(List.of(OfOrders.class, Reset.class, Greet.class, Webhook.class), ORDERS);
         publish(old, new Customer("c1"), new Order("o1"));

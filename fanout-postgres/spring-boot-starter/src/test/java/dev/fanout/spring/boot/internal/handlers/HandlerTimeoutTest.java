@@ -29,7 +29,6 @@ import org.springframework.transaction.support.TransactionTemplate;
 /** Handlers outlast their timeout. Those that give up at the interrupt are called again, and the others are not. */
 @FanoutTest
 @Tag("long")
-@Tag("core")
 class HandlerTimeoutTest {
 
     @FanoutEvent(type = "transfer.ordered", entity = "transfer", id = "id")

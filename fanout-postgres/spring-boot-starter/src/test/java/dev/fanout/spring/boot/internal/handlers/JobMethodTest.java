@@ -83,7 +83,6 @@ class JobMethodTest {
 
     @Test
     @Tag("long")
-    @Tag("core")
     void no_annotation_needs_a_stream() {
         Service shop = start(OrderJob.class, CustomerJob.class, InvoiceJob.class, View.class, Cache.class);
 

@@ -144,7 +144,6 @@ class KeptHistoryTest {
     }
 
     @Test
-    @Tag("core")
     void a_total_that_is_added_after_eight_days_counts_every_order_and_can_be_rebuilt() {
         shop().run(context -> {
             for (int i = 0; i < 20; i++) {

@@ -35,7 +35,6 @@ import java.util.regex.Pattern;
 import javax.sql.DataSource;
 import javax.tools.ToolProvider;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedClass;
@@ -48,7 +47,6 @@ import org.springframework.core.NestedExceptionUtils;
 
 /** Upgrades an application whose mapper is configured for REST responses. */
 @FanoutTest
-@Tag("core")
 @ParameterizedClass
 @EnumSource(BootJackson.class)
 class MapperSettingsTest {

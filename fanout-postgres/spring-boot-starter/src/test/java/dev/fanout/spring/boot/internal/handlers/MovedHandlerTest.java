@@ -136,7 +136,6 @@ class MovedHandlerTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    @Tag("core")
     void a_new_handler_or_method_changes_nothing_for_another_reader(boolean hasRun) {
         services.stop(
                 hasRun ? start(Greet.class, Webhook.class, OfCustomers.class) : start(Greet.class, Webhook.class));
@@ -150,7 +149,6 @@ class MovedHandlerTest {
     }
 
     @Test
-    @Tag("core")
     void one_rebuild_gives_a_read_model_the_earlier_events_of_a_gained_type_in_append_order() {
         Service old = start(Greet.class, OfOrders.class, Reset.class);
         publish(old, new Customer("c1"), new Order("o1"), new Customer("c2"));
@@ -308,7 +306,6 @@ class MovedHandlerTest {
     }
 
     @Test
-    @Tag("core")
     void the_next_owner_delivers_what_the_former_one_passed_in_the_former_log() {
         Service old = start(OfOrders.class);
         publish(old, new Order("o1"));

@@ -33,7 +33,6 @@ import org.springframework.jdbc.datasource.DriverManagerDataSource;
 
 @FanoutTest
 @Tag("long")
-@Tag("core")
 class QueueConsumerTest {
 
     private final TestDatabase database;

@@ -161,7 +161,6 @@ class RenamedPropertiesTest {
     }
 
     @Test
-    @Tag("core")
     void aRenameIsRefusedAndStoresNothing() {
         database.execute("create table sale (id text primary key)");
         starts(release(ItemHandler.class));

@@ -121,7 +121,6 @@ class ReplayPublishTest {
     }
 
     @Test
-    @Tag("core")
     void a_rebuild_pays_each_invoice_once(TestDatabase database) {
         every_way_to_publish_pays_each_invoice_once("immediate", Path.PUBLISH, database);
     }

@@ -30,7 +30,6 @@ import org.springframework.transaction.support.TransactionTemplate;
 
 @FanoutTest
 @Tag("long")
-@Tag("core")
 class RequestsFirstTest {
 
     @FanoutEvent(type = "order.placed", entity = "order", id = "id")
