@@ -47,8 +47,11 @@ class SimulationTest {
     /** One seed in this many runs again with list handlers. The period shares no factor with those that select options. */
     private static final int SEEDS_PER_LIST_RUN = 13;
 
-    /** The seeds after the default build's. They are enough to require that every kind of fault occurs regularly. */
-    private static final long LONG_SEEDS = 400 - SEEDS;
+    /** {@code .ci/run} runs so many seeds in the gate. */
+    private static final long GATE_SEEDS = 100;
+
+    /** The seeds after the gate's. They are enough to require that every kind of fault occurs regularly. */
+    private static final long LONG_SEEDS = 400 - GATE_SEEDS;
 
     /** After so many it says how far it is. */
     private static final long STRETCH = 500;
@@ -69,7 +72,7 @@ class SimulationTest {
     @DisabledIfSystemProperty(named = "fanout.seed", matches = ".+")
     @DisabledIfSystemProperty(named = "fanout.seeds", matches = ".+")
     void every_invariant_holds_for_a_campaign_that_contains_every_fault() {
-        runSeeds(Long.getLong("fanout.first", SEEDS), LONG_SEEDS);
+        runSeeds(Long.getLong("fanout.first", GATE_SEEDS), LONG_SEEDS);
     }
 
     private static void runSeeds(long first, long count) {
