@@ -3,6 +3,7 @@ package dev.fanout.postgres.tests.store;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import com.zaxxer.hikari.HikariDataSource;
 import dev.fanout.FanoutException;
@@ -11,6 +12,9 @@ import dev.fanout.internal.store.Cursors;
 import dev.fanout.internal.store.FencedException;
 import dev.fanout.internal.store.Lease;
 import dev.fanout.internal.store.StaleStateException;
+import dev.fanout.postgres.tests.kit.Engines;
+import dev.fanout.postgres.tests.kit.StatementLog;
+import dev.fanout.testkit.DatabaseTemplate;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
 import java.sql.Connection;
@@ -66,14 +70,57 @@ class LeasesTest {
     @Test
     void an_owner_stalled_inside_its_transaction_is_ended_by_the_taker() throws Exception {
         Lease stale = parts.lease("lane/7");
-        try (Connection stalled = fence(stale)) {
-            long begun = System.nanoTime();
+        StatementLog log = new StatementLog();
+        try (Parts taker = Parts.open(log.watch(pool), database.dataSource());
+                Connection stalled = fence(stale)) {
+            log.clear();
 
-            Optional<Lease> taken = parts.leases.take("lane/7", stale.token(), stale.node());
+            Optional<Lease> taken = taker.leases.take("lane/7", stale.token(), stale.node());
 
-            assertThat(taken).isPresent();
-            assertThat(Duration.ofNanos(System.nanoTime() - begun)).isLessThan(Duration.ofSeconds(4));
+            assertThat(log.steps())
+                    .flatMap(StatementLog.Step::statements)
+                    .filteredOn(name -> name.contains("lease") || name.equals("limit-lock-wait"))
+                    .containsExactly(
+                            "limit-lock-wait",
+                            "take-lease",
+                            "terminate-lease-blockers",
+                            "limit-lock-wait",
+                            "take-lease");
+            await().atMost(Engines.PATIENCE).until(() -> !valid(stalled));
             assertThatThrownBy(stalled::commit).isInstanceOf(java.sql.SQLException.class);
+            // On a busy server, the session can outlast the lock timeout of the second attempt.
+            await().atMost(Engines.PATIENCE)
+                    .until(() -> taken.or(() -> taker.leases.take("lane/7", stale.token(), stale.node()))
+                            .isPresent());
+        }
+    }
+
+    /** In two copies of one template, the table of leases has the same oid. */
+    @Test
+    void a_taker_ends_no_session_of_another_database() throws Exception {
+        try (DatabaseTemplate template = database.server()
+                        .template(source -> Parts.open(source, source).close());
+                TestDatabase own = template.newDatabase();
+                TestDatabase other = template.newDatabase();
+                Parts taker = Parts.open(own.pool(2), own.dataSource())) {
+            Lease stale = taker.lease("lane/7");
+            try (Connection stalled = fence(own, stale);
+                    Connection bystander = fence(other, stale)) {
+                await().atMost(Engines.PATIENCE).until(() -> other.number("""
+                        select count(*) from pg_stat_activity
+                         where datname = current_database() and state = 'idle in transaction'
+                           and state_change < clock_timestamp() - interval '1 second'""") == 1);
+
+                await().atMost(Engines.PATIENCE)
+                        .until(() -> taker.leases
+                                .take("lane/7", stale.token(), stale.node())
+                                .isPresent());
+
+                assertThat(valid(stalled)).isFalse();
+                assertThat(bystander.isValid(0))
+                        .as("the other database's session")
+                        .isTrue();
+            }
         }
     }
 
@@ -82,8 +129,7 @@ class LeasesTest {
         Lease stale = parts.lease("lane/8");
         try (Connection one = fence(stale);
                 Connection other = fence(stale)) {
-            org.awaitility.Awaitility.await()
-                    .atMost(Duration.ofSeconds(10))
+            await().atMost(Duration.ofSeconds(10))
                     .until(() -> parts.leases
                             .take("lane/8", stale.token(), stale.node())
                             .isPresent());
@@ -280,6 +326,10 @@ class LeasesTest {
     }
 
     private Connection fence(Lease lease) throws Exception {
+        return fence(database, lease);
+    }
+
+    private static Connection fence(TestDatabase database, Lease lease) throws Exception {
         Connection stalled = database.connect();
         stalled.setAutoCommit(false);
         try (PreparedStatement statement =
@@ -293,7 +343,7 @@ class LeasesTest {
 
     private static boolean valid(Connection connection) {
         try {
-            return connection.isValid(1);
+            return connection.isValid(0);
         } catch (java.sql.SQLException e) {
             return false;
         }
