@@ -20,8 +20,9 @@ import java.time.Duration;
 /** A started engine. It installs the triggers itself if its role owns the tables. */
 final class ShopNode implements AutoCloseable {
 
+    /** The lease is also the network timeout of the oracle's reads, so it must outlast a busy server's slowest answer. */
     private static final Settings SETTINGS =
-            Settings.defaults().heartbeatInterval(Duration.ofMillis(1_500)).leaseLength(Duration.ofSeconds(5));
+            Settings.defaults().heartbeatInterval(Duration.ofMillis(1_500)).leaseLength(Duration.ofSeconds(20));
 
     final Fanout<Connection> fanout;
     final DocumentStream documents;
