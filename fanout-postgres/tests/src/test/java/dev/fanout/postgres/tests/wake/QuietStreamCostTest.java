@@ -22,10 +22,13 @@ import java.sql.Connection;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
+import java.util.regex.Pattern;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -42,7 +45,11 @@ class QuietStreamCostTest {
     private static final int EVENTS = 40;
     private static final int QUIET = 10;
     private static final int HANDLERS = 3;
-    private static final double PER_QUIET_STREAM = 0.3;
+    private static final double PER_QUIET_STREAM = 0.15;
+
+    /** The statements that append, publish, read and checkpoint an event. */
+    private static final Pattern DELIVERY =
+            Pattern.compile("(append|publish|advance)-.*|end-publication|read-(log|heads|upstream-waits)");
 
     /** A subscriber's poll costs statements per second, not per event. A deferred checkpoint depends on the pace. */
     private static final Settings SETTINGS = Settings.defaults()
@@ -119,14 +126,24 @@ class QuietStreamCostTest {
             }
         }
         for (Service service : services) {
-            service.statementsPerEvent = (double) service.calls("") / EVENTS;
+            service.counts = service.callsByName();
         }
     }
 
     private static void assertAtMost(Service service, Service baseline, double more) {
-        assertThat(service.statementsPerEvent)
-                .as(() -> "statements per event:\n" + service.report() + "\ncompared with:\n" + baseline.report())
-                .isLessThanOrEqualTo(baseline.statementsPerEvent + more);
+        String report = service.counts + "\ncompared with " + baseline.counts;
+        assertThat(service.statementsPerEvent())
+                .as("a delivery's statements per event: %s", report)
+                .isGreaterThan(HANDLERS)
+                .isLessThanOrEqualTo(baseline.statementsPerEvent() + more);
+        // The services' rare periodic jobs fall inside or outside the measurement, but none runs once per event.
+        service.counts.forEach((name, calls) -> {
+            if (!DELIVERY.matcher(name).matches()) {
+                assertThat(calls)
+                        .as("the calls of %s: %s", name, report)
+                        .isLessThan(baseline.counts.getOrDefault(name, 0L) + EVENTS);
+            }
+        });
     }
 
     private static void await(Callable<Boolean> condition) {
@@ -140,7 +157,7 @@ class QuietStreamCostTest {
     /** Stream 0 is the busy one. Each replica declares its share of a stream's handlers, which fixes their placement. */
     private static final class Service implements AutoCloseable {
         final TestDatabase database = server.createDatabase();
-        double statementsPerEvent;
+        Map<String, Long> counts = Map.of();
         private final long oid = monitor.number("select oid from pg_database where datname = ?", database.name());
         private final List<Fanout<Connection>> replicas = new ArrayList<>();
         private final Semaphore received = new Semaphore(0);
@@ -212,11 +229,25 @@ class QuietStreamCostTest {
                     "%" + name + "%");
         }
 
-        String report() {
-            return String.join(
-                    "\n",
-                    monitor.column("select calls || ' ' || left(regexp_replace(query, '\\s+', ' ', 'g'), 80)"
-                            + " from pg_stat_statements where dbid = " + oid + " order by calls desc limit 14"));
+        /** Leaves out the planner's settings, which precede periodic statements and those of a delivery alike. */
+        Map<String, Long> callsByName() {
+            Map<String, Long> calls = new TreeMap<>();
+            for (String row :
+                    monitor.column("select calls || ' ' || coalesce(substring(query from 'fanout (\\S+) \\*/'), query)"
+                            + " from pg_stat_statements where dbid = " + oid
+                            + " and query not like '%fanout plan-%'")) {
+                String[] columns = row.split(" ", 2);
+                calls.merge(columns[1], Long.valueOf(columns[0]), Long::sum);
+            }
+            return calls;
+        }
+
+        double statementsPerEvent() {
+            return counts.entrySet().stream()
+                            .filter(count -> DELIVERY.matcher(count.getKey()).matches())
+                            .mapToLong(Map.Entry::getValue)
+                            .sum()
+                    / (double) EVENTS;
         }
 
         @Override
