@@ -19,6 +19,7 @@ final class Heard implements Notifications.Listener {
     private final AtomicInteger appended = new AtomicInteger();
     private final AtomicInteger published = new AtomicInteger();
     private final AtomicInteger released = new AtomicInteger();
+    private final AtomicInteger disconnected = new AtomicInteger();
     private final List<Long> connected = new CopyOnWriteArrayList<>();
     private final Queue<Long> transactions = new ConcurrentLinkedQueue<>();
     private volatile long lastTransaction;
@@ -57,6 +58,15 @@ final class Heard implements Notifications.Listener {
     @Override
     public void connected() {
         connected.add(System.nanoTime());
+    }
+
+    @Override
+    public void disconnected() {
+        disconnected.incrementAndGet();
+    }
+
+    int disconnections() {
+        return disconnected.get();
     }
 
     int appended() {

@@ -4,6 +4,7 @@ package dev.fanout.postgres.tests.store;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.fanout.postgres.tests.kit.Engines;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TcpProxy;
 import dev.fanout.testkit.TestDatabase;
@@ -78,11 +79,13 @@ class ListenerLossTest {
             heard.awaitConnected(1);
             await().until(() -> parts.wakes.hold(0));
             proxy.blackHole();
-            long begun = System.nanoTime();
 
             assertThat(parts.wakes.letGo(0)).isEmpty();
 
-            assertThat(Duration.ofNanos(System.nanoTime() - begun)).isLessThan(Duration.ofSeconds(3));
+            assertThat(heard.disconnections())
+                    .as("the listener still waits for its network timeout")
+                    .isZero();
+            await().atMost(Engines.PATIENCE).until(() -> heard.disconnections() > 0);
             proxy.resume();
         }
     }

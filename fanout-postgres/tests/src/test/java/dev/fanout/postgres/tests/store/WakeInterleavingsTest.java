@@ -36,6 +36,7 @@ class WakeInterleavingsTest {
     private final Heard heard = new Heard();
     private Lease lease;
     private final Queue<Runnable> beforeStatements = new ConcurrentLinkedQueue<>();
+    private final Queue<String> prepared = new ConcurrentLinkedQueue<>();
 
     WakeInterleavingsTest(TestDatabase database) {
         this.database = database;
@@ -242,12 +243,18 @@ class WakeInterleavingsTest {
     }
 
     @Test
-    void letting_go_takes_one_round_trip_and_no_wait() {
+    void letting_go_takes_two_statements_and_no_wait() {
         hold();
-        long begun = System.nanoTime();
+        prepared.clear();
+
+        // The store returns no horizon if the listener blocks for a second.
         letGo();
-        // a blocked listener would need its whole wait; how long exactly is the machine's affair
-        assertThat(Duration.ofNanos(System.nanoTime() - begun)).isLessThan(Duration.ofSeconds(1));
+
+        assertThat(prepared)
+                .filteredOn(sql -> !sql.contains("count-listening"))
+                .satisfiesExactly(
+                        first -> assertThat(first).contains("release-wake-lock"),
+                        second -> assertThat(second).contains("read-next-transaction-id"));
     }
 
     @Test
@@ -292,6 +299,7 @@ class WakeInterleavingsTest {
         return type.cast(Proxy.newProxyInstance(
                 type.getClassLoader(), new Class<?>[] {type}, (proxy, method, arguments) -> {
                     if (method.getName().equals("prepareStatement")) {
+                        prepared.add((String) arguments[0]);
                         Optional.ofNullable(beforeStatements.poll()).ifPresent(Runnable::run);
                     }
                     try {
