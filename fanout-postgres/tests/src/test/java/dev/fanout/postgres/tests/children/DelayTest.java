@@ -44,6 +44,7 @@ class DelayTest {
     }
 
     @Test
+    @Tag("timing")
     void nothing_is_early_by_the_clock_of_the_database_and_most_is_told_within_a_second_of_due() {
         try (Yard yard = yard()) {
             for (int i = 1; i <= 12; i++) {

@@ -134,6 +134,7 @@ class SilenceTest {
     }
 
     @Test
+    @Tag("timing")
     void a_wait_for_a_child_ends_in_time_through_a_silent_network() {
         try (HikariDataSource pool = pool(3, "");
                 Fanout<Connection> fanout = engine(PostgresStore.of(pool), event -> {
@@ -153,6 +154,7 @@ class SilenceTest {
     }
 
     @Test
+    @Tag("timing")
     void a_wait_for_a_child_ends_in_time_though_the_caller_holds_the_only_connection() throws Exception {
         try (HikariDataSource pool = pool(1, "");
                 Fanout<Connection> fanout = engine(PostgresStore.of(pool), diary)) {
@@ -172,6 +174,7 @@ class SilenceTest {
     }
 
     @Test
+    @Tag("timing")
     void closing_ends_in_time_through_a_silent_network() {
         try (HikariDataSource pool = pool(4, "")) {
             Fanout<Connection> fanout = engine(PostgresStore.of(pool), diary);
@@ -187,6 +190,7 @@ class SilenceTest {
     }
 
     @Test
+    @Tag("timing")
     void closing_a_store_with_its_own_pool_ends_in_time_through_a_silent_network() {
         Fanout<Connection> fanout =
                 engine(PostgresStore.connect(proxy.jdbcUrl(), database.user(), database.password()), diary);
@@ -201,6 +205,7 @@ class SilenceTest {
     }
 
     @Test
+    @Tag("timing")
     void a_delivery_that_does_not_end_costs_a_close_its_timeout_and_little_more() {
         CountDownLatch inside = new CountDownLatch(1);
         try (HikariDataSource pool = database.pool(4)) {
@@ -221,6 +226,7 @@ class SilenceTest {
     }
 
     @Test
+    @Tag("timing")
     void building_and_starting_do_not_wait_for_the_pools_patience() {
         proxy.blackHole();
         HikariConfig config = config(2, "");

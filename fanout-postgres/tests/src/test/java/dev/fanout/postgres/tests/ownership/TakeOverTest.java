@@ -42,6 +42,7 @@ class TakeOverTest {
     }
 
     @Test
+    @Tag("timing")
     void an_engine_that_closes_is_replaced_within_a_second() {
         List<Duration> took = new ArrayList<>();
         Deque<Fanout<Connection>> engines = new ArrayDeque<>();

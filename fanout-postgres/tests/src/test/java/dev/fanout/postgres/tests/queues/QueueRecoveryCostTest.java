@@ -148,8 +148,10 @@ class QueueRecoveryCostTest extends CostFixture {
         }
     }
 
+    /** A consumer gives retries a share of the elapsed time, so a stall during one retry lets more new jobs pass. */
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
+    @Tag("timing")
     void items_that_now_succeed_do_not_wait_for_a_backlog(boolean requeued) throws Exception {
         try (Node node = new Node(1)) {
             node.register(0, 1, "order");
