@@ -127,7 +127,8 @@ class AlertRulesTest {
                 .redirectOutput(log.toFile())
                 .start();
         try {
-            assertThat(process.waitFor(2, TimeUnit.MINUTES))
+            // Only guards against a hang. The test cases compute for minutes on a busy machine.
+            assertThat(process.waitFor(20, TimeUnit.MINUTES))
                     .as("promtool has ended")
                     .isTrue();
         } finally {
