@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package com.example.brokers;
 
+import static com.example.support.Applications.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.example.support.InstalledServer;
@@ -99,10 +100,17 @@ class JmsRecipeTest extends BrokerRecipe {
 
     @Override
     List<Received> receive() throws JMSException {
+        long stored = broker.getActiveMQServer().locateQueue("orders").getMessageCount();
         List<Received> messages = new ArrayList<>();
         try (JMSContext jms = factory.createContext();
                 JMSConsumer consumer = jms.createConsumer(jms.createQueue("orders"))) {
-            for (Message message = consumer.receiveNoWait(); message != null; message = consumer.receiveNoWait()) {
+            while (true) {
+                // receiveNoWait can return null while the queue still has messages, so wait for each that it counted.
+                Message message =
+                        messages.size() < stored ? consumer.receive(PATIENCE.toMillis()) : consumer.receiveNoWait();
+                if (message == null) {
+                    return messages;
+                }
                 messages.add(new Received(
                         message.getStringProperty("eventId"),
                         message.getJMSType(),
@@ -116,6 +124,5 @@ class JmsRecipeTest extends BrokerRecipe {
                         message.getBody(String.class)));
             }
         }
-        return messages;
     }
 }
