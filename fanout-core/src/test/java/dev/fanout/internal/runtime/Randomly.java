@@ -9,11 +9,23 @@ import java.util.stream.IntStream;
 /** Tries a property on many random inputs. A failure names its seed, and {@link #once} repeats it. */
 public final class Randomly {
 
+    private static final long SEED = chooseSeed();
+
     private Randomly() {}
+
+    /** {@code -Dfanout.seed=N} chooses other inputs, and {@code -Dfanout.seed=random} draws and prints a seed. */
+    private static long chooseSeed() {
+        if (!"random".equals(System.getProperty("fanout.seed"))) {
+            return Long.getLong("fanout.seed", 1);
+        }
+        long seed = new Random().nextLong(Long.MAX_VALUE);
+        System.out.println("-Dfanout.seed=" + seed);
+        return seed;
+    }
 
     /** Tries so many times, each with a seed of its own. */
     public static void times(int tries, Consumer<Random> property) {
-        Random seeds = new Random();
+        Random seeds = new Random(SEED);
         for (int i = 0; i < tries; i++) {
             once(seeds.nextLong(), property);
         }

@@ -33,8 +33,9 @@ import org.slf4j.LoggerFactory;
  * judge it.
  *
  * <p>{@code -Dfanout.torture} says for how long ({@code PT80S} by default; the profile {@code torture} says ten minutes), and
- * {@code -Dfanout.torture.seed} which faults strike whom in which order. Each run injects all kinds of faults, round by round,
- * one in 40 seconds at the least, and fails if fewer of a kind struck a batch in flight.
+ * {@code -Dfanout.torture.seed} which faults strike whom in which order (1 by default; {@code random} draws and prints a seed).
+ * Each run injects all kinds of faults, round by round, one in 40 seconds at the least, and fails if fewer of a kind
+ * struck a batch in flight.
  */
 @Tag("long")
 @Tag("core")
@@ -48,7 +49,7 @@ class TortureTest {
     private static final Duration CONVERGENCE = Duration.ofMinutes(3);
     private static final int MOST_FINDINGS = 30;
 
-    private final long seed = Long.getLong("fanout.torture.seed", System.nanoTime());
+    private final long seed = chooseSeed();
     private final Path directory = Path.of("target", "torture", Long.toString(seed));
     private final SplittableRandom random = new SplittableRandom(seed);
     // somebody's transaction whose connection is gone must not keep its locks for ever
@@ -59,6 +60,13 @@ class TortureTest {
     private final TestDatabase database = server.createDatabase();
     private Recorder recorder;
     private Faults faults;
+
+    private static long chooseSeed() {
+        String wanted = System.getProperty("fanout.torture.seed", "1");
+        long seed = wanted.equals("random") ? new Random().nextLong(Long.MAX_VALUE) : Long.parseLong(wanted);
+        System.out.println("-Dfanout.torture.seed=" + seed);
+        return seed;
+    }
 
     @BeforeEach
     void start() throws IOException {
