@@ -4,6 +4,9 @@ package dev.fanout;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.fanout.internal.json.Jackson3Codec;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -14,7 +17,10 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.stream.Collectors;
+import jdk.jfr.Recording;
+import jdk.jfr.consumer.RecordingFile;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 class FilterIndexTest {
 
@@ -84,7 +90,8 @@ class FilterIndexTest {
     }
 
     @Test
-    void of_many_that_want_one_type_with_different_values_only_the_right_one_is_asked() {
+    void of_many_that_want_one_type_with_different_values_only_the_right_one_is_asked(@TempDir Path directory)
+            throws IOException {
         for (int i = 0; i < 1_000; i++) {
             // the language would find them all, the name finds one
             index.put(
@@ -95,14 +102,35 @@ class FilterIndexTest {
                             .where("payload.actor")
                             .equalTo("actor-" + i));
         }
-        long begun = System.nanoTime();
-        for (int i = 0; i < 1_000; i++) {
-            String actor = "actor-" + i;
-            assertThat(index.passing(event("work.assigned", "{\"lang\": \"java\", \"actor\": \"" + actor + "\"}")))
-                    .containsExactly(actor);
+        long asked = countCallsOfPasses(directory.resolve("calls.jfr"), () -> {
+            for (int i = 0; i < 1_000; i++) {
+                String actor = "actor-" + i;
+                assertThat(index.passing(event("work.assigned", "{\"lang\": \"java\", \"actor\": \"" + actor + "\"}")))
+                        .containsExactly(actor);
+            }
+        });
+        // The first filter is indexed by the language, which was still selective then, so each lookup asks it too.
+        assertThat(asked).isBetween(1_000L, 2_000L);
+    }
+
+    /** {@link Filter} is final, so the flight recorder's method tracing counts this thread's calls. */
+    private static long countCallsOfPasses(Path file, Runnable lookups) throws IOException {
+        try (Recording recording = new Recording()) {
+            recording
+                    .enable("jdk.MethodTrace")
+                    .with("filter", Filter.class.getName() + "::passes")
+                    .withThreshold(Duration.ZERO)
+                    .withoutStackTrace();
+            recording.start();
+            lookups.run();
+            recording.stop();
+            recording.dump(file);
         }
-        // a million filters asked one by one would take longer on any machine that this runs on
-        assertThat(System.nanoTime() - begun).isLessThan(60_000_000_000L);
+        long thread = Thread.currentThread().threadId();
+        return RecordingFile.readAllEvents(file).stream()
+                .filter(call -> call.getEventType().getName().equals("jdk.MethodTrace")
+                        && call.getThread().getJavaThreadId() == thread)
+                .count();
     }
 
     @Test

@@ -8,11 +8,13 @@ import dev.fanout.Append;
 import dev.fanout.AppendRefusedException;
 import dev.fanout.Appended;
 import dev.fanout.Applied;
+import dev.fanout.EntityRef;
 import dev.fanout.Fanout;
 import dev.fanout.testkit.memory.MemoryDatabase;
 import dev.fanout.testkit.memory.MemoryTransaction;
 import dev.fanout.testkit.virtual.VirtualPlatform;
 import java.time.Duration;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /** A stream that is taken away while processes that declare it still run. */
@@ -75,6 +77,12 @@ class DeletedStreamTest {
             append(host, Append.to("order", "1").event("changed", i));
             time.pass(SECONDS);
         }
+
+        assertThat(List.of(EntityRef.of("asset", "1"), EntityRef.of("asset", "2"), EntityRef.of("order", "1")))
+                .allSatisfy(entity -> assertThat(host.history(entity).events())
+                        .map(event -> event.version() + " " + event.type() + " "
+                                + event.payload().json())
+                        .containsExactly("1 changed 0", "2 changed 1", "3 changed 2", "4 changed 3", "5 changed 4"));
     }
 
     @Test
