@@ -21,7 +21,7 @@ final class Refunds {
 
     static final int ROLLBACK = 3;
 
-    private static final String CHILD = "refunds";
+    static final String CHILD = "refunds";
 
     private final List<String> appended = new ArrayList<>();
     private final Queue<Event> received = new ConcurrentLinkedQueue<>();

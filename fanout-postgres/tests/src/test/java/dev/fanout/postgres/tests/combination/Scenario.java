@@ -156,7 +156,7 @@ final class Scenario implements AutoCloseable {
             application.finishRollout();
             application.refunds.write(fanout(), application.release());
             if (application.release() == Refunds.ROLLBACK) {
-                await("parked refund").until(() -> reports(fanout(), "filter_rollout"));
+                awaitParkedRefund();
             }
             application.startRelease();
         }
@@ -603,9 +603,17 @@ final class Scenario implements AutoCloseable {
         return Optional.empty();
     }
 
-    private static boolean reports(Fanout<?> fanout, String kind) {
-        return fanout.inspect().problems(fanout.status()).stream()
-                .anyMatch(problem -> problem.kind().equals(kind));
+    /** A failure shows whether the relay, the child's cursor or the list of problems has stopped short of the refund. */
+    private void awaitParkedRefund() {
+        await("parked refund").untilAsserted(() -> {
+            Status status = fanout().status();
+            List<Status.Child> partitions = status.allChildren().stream()
+                    .filter(partition -> partition.child().equals(Refunds.CHILD))
+                    .toList();
+            assertThat(fanout().inspect().problems(status))
+                    .as("problems beside %s and %s", status.lanes(), partitions)
+                    .anyMatch(problem -> problem.kind().equals("filter_rollout"));
+        });
     }
 
     private static boolean reports(Status status, String kind, String child) {
