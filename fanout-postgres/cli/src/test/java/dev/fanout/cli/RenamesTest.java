@@ -49,7 +49,7 @@ class RenamesTest {
     private final List<String> received = new CopyOnWriteArrayList<>();
 
     RenamesTest(TestDatabase database) {
-        database.execute("drop schema if exists fanout cascade");
+        database.reset();
         this.database = database;
         this.pool = database.pool(16);
     }

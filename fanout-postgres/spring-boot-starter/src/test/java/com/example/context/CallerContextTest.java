@@ -161,7 +161,7 @@ class CallerContextTest {
     @ParameterizedTest
     @ValueSource(strings = {"immediate", "at-commit"})
     void each_call_has_the_context_in_which_its_event_was_published(String mode, TestDatabase database) {
-        database.execute("drop schema if exists fanout cascade");
+        database.reset();
         try (var context = new SpringApplicationBuilder(Application.class, Listeners.class, UserPropagation.class)
                 .run(
                         "--fanout.mdc-keys=requestId,locale",

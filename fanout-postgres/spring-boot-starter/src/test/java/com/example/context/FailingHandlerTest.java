@@ -61,7 +61,7 @@ class FailingHandlerTest {
 
     @Test
     void the_alert_names_the_event_and_each_request_finds_its_exception(TestDatabase database) {
-        database.execute("drop schema if exists fanout cascade");
+        database.reset();
         Log log = new Log();
         Logger logger = (Logger) LoggerFactory.getLogger("dev.fanout");
         try (var context = new SpringApplicationBuilder(Application.class)

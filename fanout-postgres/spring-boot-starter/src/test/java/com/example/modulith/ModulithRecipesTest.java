@@ -98,7 +98,6 @@ class ModulithRecipesTest {
 
     @BeforeAll
     void start(TestDatabase database) throws IOException {
-        database.execute("drop schema if exists fanout cascade");
         String[] properties = Pattern.compile("```properties\n(.*?)```", Pattern.DOTALL)
                 .matcher(read(RECIPE))
                 .results()

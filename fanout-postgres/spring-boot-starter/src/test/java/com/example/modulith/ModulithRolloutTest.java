@@ -143,8 +143,8 @@ class ModulithRolloutTest {
     @BeforeEach
     void prepare(TestDatabase database) {
         this.database = database;
-        database.execute("drop schema if exists fanout cascade; drop table if exists effect, event_publication;"
-                + " create table effect (name text)");
+        database.reset();
+        database.execute("create table effect (name text)");
     }
 
     @Test

@@ -100,7 +100,6 @@ class ModulithScenarioTest {
     @BeforeAll
     static void prepare(TestDatabase given) {
         database = given;
-        database.execute("drop schema if exists fanout cascade");
         database.execute("create table shipment (id text primary key check (id <> 'refused'), attempt serial)");
         database.execute("create table unshipped (id text primary key)");
     }

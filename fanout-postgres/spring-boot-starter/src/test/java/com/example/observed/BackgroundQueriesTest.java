@@ -109,7 +109,7 @@ class BackgroundQueriesTest {
 
     @Test
     void polls_start_no_observation_and_the_statements_of_handlers_are_observed(TestDatabase database) {
-        database.execute("drop schema if exists fanout cascade");
+        database.reset();
         new ApplicationContextRunner()
                 .withBean(TestDatabase.class, () -> database, definition -> definition.setDestroyMethodName(""))
                 .withUserConfiguration(Application.class, Handlers.class)

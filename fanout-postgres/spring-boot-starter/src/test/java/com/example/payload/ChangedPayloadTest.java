@@ -88,7 +88,7 @@ class ChangedPayloadTest {
 
     @Test
     void an_upcaster_fills_the_new_field_and_the_renamed_one(TestDatabase database) {
-        database.execute("drop schema if exists fanout cascade");
+        database.reset();
         ApplicationContextRunner runner = new ApplicationContextRunner()
                 .withBean(DataSource.class, database::dataSource, definition -> definition.setDestroyMethodName(""));
         runner.withUserConfiguration(OldRelease.class)
@@ -106,7 +106,7 @@ class ChangedPayloadTest {
 
     @Test
     void without_an_upcaster_an_added_int_parks_the_event(TestDatabase database) {
-        database.execute("drop schema if exists fanout cascade");
+        database.reset();
         new ApplicationContextRunner()
                 .withBean(DataSource.class, database::dataSource, definition -> definition.setDestroyMethodName(""))
                 .withUserConfiguration(WithoutUpcaster.class)

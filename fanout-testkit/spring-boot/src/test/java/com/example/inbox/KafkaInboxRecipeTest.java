@@ -54,7 +54,7 @@ class KafkaInboxRecipeTest {
     @Test
     void a_repeated_record_is_stored_once_and_none_is_skipped_while_appends_fail(
             TestDatabase database, @TempDir Path directory) throws IOException {
-        database.execute("drop schema if exists fanout cascade");
+        database.reset();
         String address;
         int controllerPort;
         try (var broker = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());

@@ -43,8 +43,8 @@ class ChargesAtOnceTest {
 
     /** Each charge waits until all four have begun, but at most for {@code patience}. */
     private int mostCallsAtOnce(TestDatabase database, Class<?> handler, Duration patience) {
-        database.execute("drop schema if exists fanout cascade");
-        database.execute("create table if not exists orders (id text primary key, state text, cause text)");
+        database.reset();
+        database.execute("create table orders (id text primary key, state text, cause text)");
         var begun = new CountDownLatch(ORDERS.length);
         Payments payments = new Payments() {
             @Override

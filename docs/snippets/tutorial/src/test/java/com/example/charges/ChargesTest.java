@@ -28,8 +28,7 @@ class ChargesTest {
     @BeforeEach
     void placeOrders(TestDatabase database) {
         this.database = database;
-        database.execute("drop schema if exists fanout cascade");
-        database.execute("drop table if exists orders");
+        database.reset();
         database.execute("create table orders (id text primary key, state text, cause text)");
         database.execute("insert into orders values ('7', 'PLACED'), ('8', 'PLACED')");
     }

@@ -50,7 +50,7 @@ class LongJobRecipeTest {
     @BeforeEach
     void emptyDatabase(TestDatabase database) {
         this.database = database;
-        database.execute("drop schema if exists fanout cascade");
+        database.reset();
     }
 
     @Test

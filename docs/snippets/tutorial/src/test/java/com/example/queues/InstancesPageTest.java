@@ -75,7 +75,7 @@ class InstancesPageTest {
     @BeforeEach
     void emptyDatabase(TestDatabase database) {
         this.database = database;
-        database.execute("drop schema if exists fanout cascade");
+        database.reset();
     }
 
     @Test

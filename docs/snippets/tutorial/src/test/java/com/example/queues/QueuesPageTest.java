@@ -56,7 +56,7 @@ class QueuesPageTest {
     @BeforeEach
     void emptyDatabase(TestDatabase database) {
         this.database = database;
-        database.execute("drop schema if exists fanout cascade");
+        database.reset();
     }
 
     // snippet: spring-consumer-parallel

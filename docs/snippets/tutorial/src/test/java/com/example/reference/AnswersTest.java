@@ -41,7 +41,7 @@ class AnswersTest {
     @BeforeEach
     void emptyDatabase(TestDatabase database) {
         this.database = database;
-        database.execute("drop schema if exists fanout cascade");
+        database.reset();
     }
 
     static class Refusing {

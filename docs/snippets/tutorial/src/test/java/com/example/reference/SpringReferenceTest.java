@@ -44,9 +44,8 @@ class SpringReferenceTest {
     @BeforeEach
     void createTables(TestDatabase database) {
         this.database = database;
+        database.reset();
         database.execute("""
-                drop schema if exists fanout cascade;
-                drop table if exists orders, total, booking, sale;
                 create table orders (id text primary key, customer text);
                 create table total (customer text primary key, cents bigint);
                 create table booking (id text, cents bigint, transaction bigint default txid_current());

@@ -47,10 +47,8 @@ final class Shop implements AutoCloseable {
     /** Places 20 orders of 4 products, waits until a window of 7 days has pruned them, and deploys the model. */
     Shop(TestDatabase database) throws IOException {
         this.database = database;
+        database.reset();
         database.execute("""
-                drop schema if exists fanout cascade;
-                drop table if exists product, orders, product_category, revenue;
-                drop procedure if exists import_rows;
                 create table product (id bigint primary key, category text);
                 create table orders (id bigint primary key, product_id bigint, cents int)
                 """);

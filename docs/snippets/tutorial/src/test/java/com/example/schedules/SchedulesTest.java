@@ -114,7 +114,7 @@ class SchedulesTest {
     @BeforeEach
     void createTables(TestDatabase database) {
         this.database = database;
-        database.execute("drop schema if exists fanout cascade; drop table if exists report, seen");
+        database.reset();
         database.execute("create table report (no serial, due_at timestamptz); create table seen (what text)");
     }
 

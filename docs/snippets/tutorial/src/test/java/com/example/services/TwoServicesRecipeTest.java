@@ -24,8 +24,8 @@ class TwoServicesRecipeTest {
 
     @Test
     void billing_receives_the_shops_events_also_those_that_were_published_while_it_was_down(TestDatabase database) {
-        database.execute("drop schema if exists fanout cascade");
-        database.execute("drop table if exists invoice; create table invoice (id text, cents bigint)");
+        database.reset();
+        database.execute("create table invoice (id text, cents bigint)");
 
         try (var shop = Applications.of(database, Shop.class).run("--spring.application.name=shop")) {
             try (var billing = startBilling(database)) {

@@ -79,7 +79,7 @@ class ChangedHandlerExamplesTest {
     @BeforeEach
     void runTheFirstRelease(TestDatabase database) {
         this.database = database;
-        database.execute("drop schema if exists fanout cascade");
+        database.reset();
         assertThat(received(FirstRelease.class, ORDER)).containsExactly(ORDER);
     }
 

@@ -65,7 +65,7 @@ class ErasureExamplesTest {
 
     @Test
     void the_tombstone_reaches_its_method_as_an_object(TestDatabase database) {
-        database.execute("drop schema if exists fanout cascade");
+        database.reset();
         try (var application = Applications.of(database, Contacts.class).run()) {
             Map<String, String> addressBook = application.getBean(Contacts.class).addressBook;
             publish(application, new CustomerJoined("42", "ada@example.com"));
@@ -79,7 +79,7 @@ class ErasureExamplesTest {
 
     @Test
     void a_deletion_with_only_the_id_survives_the_erasure(TestDatabase database) {
-        database.execute("drop schema if exists fanout cascade");
+        database.reset();
         try (var application = Applications.of(database, Newsletter.class).run()) {
             Map<String, String> subscribers = application.getBean(Newsletter.class).subscribers;
             publish(application, new CustomerJoined("42", "ada@example.com"));

@@ -85,9 +85,8 @@ class FailureExamplesTest {
     @BeforeEach
     void createTables(TestDatabase database) {
         this.database = database;
+        database.reset();
         database.execute("""
-                drop schema if exists fanout cascade;
-                drop table if exists residence, sale;
                 create table residence (customer text primary key, country text constraint known check (country <> 'PT'));
                 create table sale (id text, country text, cents bigint)""");
     }

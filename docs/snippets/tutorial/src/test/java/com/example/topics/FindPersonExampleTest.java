@@ -36,7 +36,7 @@ class FindPersonExampleTest {
 
     @Test
     void an_event_without_an_id_is_found_and_erased_alone(TestDatabase database) {
-        database.execute("drop schema if exists fanout cascade");
+        database.reset();
         try (var application = Applications.of(database, Reports.class).run()) {
             Fanout<?> fanout = application.getBean(Fanout.class);
             publish(application, new ReportRequested("acme", "ada@example.com"));

@@ -85,9 +85,8 @@ class HandlerExamplesTest {
     @BeforeEach
     void createTables(TestDatabase database) {
         this.database = database;
+        database.reset();
         database.execute("""
-                drop schema if exists fanout cascade;
-                drop table if exists booking, order_report;
                 create table booking (id text, cents bigint);
                 create table order_report (id text primary key, cents bigint, version bigint)""");
     }

@@ -86,7 +86,6 @@ class PublishingExamplesTest {
     @BeforeAll
     static void start(TestDatabase testDatabase) {
         database = testDatabase;
-        database.execute("drop schema if exists fanout cascade");
         application = Applications.of(database, Orders.class)
                 .run("--fanout.streams.orders.entities=order", "--fanout.streams.jobs.entities=fanout-unordered");
         orders = application.getBean(Orders.class);

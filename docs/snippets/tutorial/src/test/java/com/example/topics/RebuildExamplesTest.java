@@ -56,7 +56,7 @@ class RebuildExamplesTest {
 
     @Test
     void a_rebuild_restores_the_rows_and_sends_no_mail(TestDatabase database) {
-        database.execute("drop schema if exists fanout cascade");
+        database.reset();
         try (var application = Applications.of(database, OrderList.class).run()) {
             OrderList list = application.getBean(OrderList.class);
             Fanout<?> fanout = application.getBean(Fanout.class);

@@ -64,7 +64,7 @@ class UrgentRecipeTest {
     @BeforeEach
     void emptyDatabase(TestDatabase database) {
         this.database = database;
-        database.execute("drop schema if exists fanout cascade");
+        database.reset();
     }
 
     @Test

@@ -30,7 +30,7 @@ class EndpointTableTest {
 
     @BeforeEach
     void createTable(TestDatabase database) {
-        database.execute("drop schema if exists fanout cascade; drop table if exists endpoint");
+        database.reset();
         database.execute(Applications.block("recipes/send-webhooks.md", "sql"));
         recipe = Applications.of(database, OrderWebhooks.class, Webhooks.class, EndpointTable.class);
     }

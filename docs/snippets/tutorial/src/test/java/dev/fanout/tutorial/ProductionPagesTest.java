@@ -41,7 +41,7 @@ class ProductionPagesTest {
     @BeforeEach
     void prepare(TestDatabase database) {
         this.database = database;
-        database.execute("drop schema if exists fanout cascade");
+        database.reset();
     }
 
     @Test

@@ -79,7 +79,7 @@ class WebFluxRecipeTest {
     @BeforeEach
     void createTables(TestDatabase database) throws IOException {
         this.database = database;
-        database.execute("drop schema if exists fanout cascade; drop table if exists orders, invoice");
+        database.reset();
         database.execute(block("sql"));
     }
 

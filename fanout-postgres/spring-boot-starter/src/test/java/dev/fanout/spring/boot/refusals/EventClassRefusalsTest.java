@@ -58,7 +58,7 @@ class EventClassRefusalsTest {
 
     @BeforeEach
     void emptyDatabase() {
-        database.execute("drop schema if exists fanout cascade");
+        database.reset();
         RECEIVED.clear();
     }
 

@@ -21,7 +21,7 @@ class PostgresUnroutedTypesTest extends UnroutedTypesContract<Connection> {
     private final HikariDataSource pool;
 
     PostgresUnroutedTypesTest(TestDatabase database) {
-        database.execute("drop schema if exists fanout cascade");
+        database.reset();
         pool = database.pool(12);
     }
 

@@ -46,7 +46,7 @@ class ShutdownDuringCallTest {
     @CsvSource({"deploy, 0", "handler, 1"})
     void only_an_exit_in_the_handler_counts_against_the_event(String cause, long notes, TestDatabase database)
             throws Exception {
-        database.execute("drop schema if exists fanout cascade");
+        database.reset();
         try (Fanout<Connection> host = Engines.on(database.dataSource())
                 .child(
                         Engines.CHILD,

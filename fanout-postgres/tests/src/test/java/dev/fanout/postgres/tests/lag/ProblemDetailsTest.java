@@ -29,7 +29,7 @@ class ProblemDetailsTest {
 
     ProblemDetailsTest(TestDatabase database) {
         this.database = database;
-        database.execute("drop schema if exists fanout cascade");
+        database.reset();
     }
 
     @Test

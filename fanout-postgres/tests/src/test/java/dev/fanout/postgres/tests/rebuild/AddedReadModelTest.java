@@ -73,7 +73,7 @@ class AddedReadModelTest {
     }
 
     AddedReadModelTest(TestDatabase database) {
-        database.execute("drop schema if exists fanout cascade");
+        database.reset();
         this.database = database;
         this.pool = database.pool(12);
         this.old = start(shop());

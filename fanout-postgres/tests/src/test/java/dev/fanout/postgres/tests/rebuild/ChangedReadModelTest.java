@@ -33,7 +33,7 @@ class ChangedReadModelTest extends ChangedReadModelScenarios<Connection> {
     private final HikariDataSource pool;
 
     ChangedReadModelTest(TestDatabase database) {
-        database.execute("drop schema if exists fanout cascade");
+        database.reset();
         this.database = database;
         this.pool = database.pool(12);
     }

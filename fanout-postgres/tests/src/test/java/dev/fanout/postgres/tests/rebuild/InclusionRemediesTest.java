@@ -58,7 +58,7 @@ class InclusionRemediesTest {
     }
 
     InclusionRemediesTest(TestDatabase database) {
-        database.execute("drop schema if exists fanout cascade");
+        database.reset();
         this.pool = database.pool(12);
     }
 

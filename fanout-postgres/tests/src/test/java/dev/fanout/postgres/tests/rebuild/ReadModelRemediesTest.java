@@ -64,7 +64,7 @@ class ReadModelRemediesTest {
     }
 
     ReadModelRemediesTest(TestDatabase database) {
-        database.execute("drop schema if exists fanout cascade");
+        database.reset();
         this.database = database;
         this.pool = database.pool(12);
     }

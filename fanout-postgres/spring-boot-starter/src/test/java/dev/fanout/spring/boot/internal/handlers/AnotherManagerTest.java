@@ -271,8 +271,8 @@ class AnotherManagerTest {
     @BeforeEach
     void createTable(TestDatabase database) {
         this.database = database;
-        database.execute("drop schema if exists fanout cascade; drop table if exists report;"
-                + " create table report (id int, delivery bigint)");
+        database.reset();
+        database.execute("create table report (id int, delivery bigint)");
     }
 
     @ParameterizedTest

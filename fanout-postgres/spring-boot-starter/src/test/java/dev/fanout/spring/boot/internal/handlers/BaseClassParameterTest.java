@@ -52,7 +52,7 @@ class BaseClassParameterTest {
 
     @BeforeEach
     void emptyDatabase() {
-        database.execute("drop schema if exists fanout cascade");
+        database.reset();
         RECEIVED.clear();
     }
 

@@ -111,7 +111,7 @@ class ChangedHistoryTest {
 
     ChangedHistoryTest(TestDatabase database) {
         ROWS.clear();
-        database.execute("drop schema if exists fanout cascade");
+        database.reset();
         this.pool = database.pool(10);
     }
 

@@ -41,7 +41,7 @@ class ConsumerTenantsTest {
 
     @BeforeEach
     void emptyDatabase() {
-        database.execute("drop schema if exists fanout cascade");
+        database.reset();
         JOBS.clear();
     }
 

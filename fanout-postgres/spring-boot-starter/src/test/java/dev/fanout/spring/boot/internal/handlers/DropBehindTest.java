@@ -85,7 +85,7 @@ class DropBehindTest {
 
     DropBehindTest(TestDatabase database) {
         MAILS.clear();
-        database.execute("drop schema if exists fanout cascade");
+        database.reset();
         this.database = database;
         this.pool = database.pool(12);
     }

@@ -78,7 +78,7 @@ class FanoutHandlerTest {
 
     @BeforeEach
     void prepare(TestDatabase database) {
-        database.execute("drop schema if exists fanout cascade");
+        database.reset();
         dataSource = database.dataSource();
         jdbc = new JdbcTemplate(dataSource);
         received.clear();
@@ -152,7 +152,7 @@ class FanoutHandlerTest {
 
     @Test
     void plain_calls_run_eight_at_once_and_a_transactional_read_modify_write_stays_exact() {
-        jdbc.execute("drop table if exists stock; create table stock as select 100 as units");
+        jdbc.execute("create table stock as select 100 as units");
 
         application(Fulfilment.class).run(context -> {
             publish(context, orders(20));
@@ -195,7 +195,7 @@ class FanoutHandlerTest {
 
     @Test
     void a_transaction_during_the_shutdown_never_commits_without_its_event() {
-        jdbc.execute("drop table if exists last_order; create table last_order ()");
+        jdbc.execute("create table last_order ()");
         application(Log.class, LastOrder.class)
                 .run(context -> assertThat(context).hasNotFailed());
 

@@ -166,7 +166,6 @@ class GainedEntityTypeTest {
         FORWARDED.clear();
         this.database = database;
         this.services = new Services(database);
-        database.execute("drop table if exists sale, buyer");
         database.execute("create table sale (id text primary key, buyer text)");
         database.execute("create table buyer (id text primary key)");
     }

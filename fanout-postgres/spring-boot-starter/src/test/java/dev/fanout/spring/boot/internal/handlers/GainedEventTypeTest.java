@@ -94,8 +94,8 @@ class GainedEventTypeTest {
     private final HikariDataSource pool;
 
     GainedEventTypeTest(TestDatabase database) {
-        database.execute("drop schema if exists fanout cascade; drop table if exists step;"
-                + " create table step (name text primary key)");
+        database.reset();
+        database.execute("create table step (name text primary key)");
         this.database = database;
         this.pool = database.pool(10);
     }

@@ -268,7 +268,7 @@ class HandlerRemediesTest {
 
     @BeforeEach
     void prepare(TestDatabase database) {
-        database.execute("drop schema if exists fanout cascade");
+        database.reset();
         dataSource = database.dataSource();
         received.clear();
     }

@@ -106,7 +106,7 @@ class HandlerTimeoutTest {
 
     @Test
     void no_call_is_acknowledged_with_half_of_its_work(TestDatabase database) {
-        database.execute("drop schema if exists fanout cascade");
+        database.reset();
         database.execute("create table booking (handler text, side text)");
         DataSource pool = database.pool(10);
         new ApplicationContextRunner()

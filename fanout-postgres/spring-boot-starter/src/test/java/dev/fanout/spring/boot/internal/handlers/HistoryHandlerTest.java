@@ -95,7 +95,7 @@ class HistoryHandlerTest {
 
     HistoryHandlerTest(TestDatabase database) {
         RECEIVED.clear();
-        database.execute("drop schema if exists fanout cascade");
+        database.reset();
         this.pool = database.pool(10);
     }
 

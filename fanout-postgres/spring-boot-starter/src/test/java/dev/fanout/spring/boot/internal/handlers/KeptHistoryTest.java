@@ -132,8 +132,8 @@ class KeptHistoryTest {
 
     KeptHistoryTest(TestDatabase database) {
         ROWS.clear();
-        database.execute("drop schema if exists fanout cascade; drop table if exists total;"
-                + " create table total as select 0 as cents");
+        database.reset();
+        database.execute("create table total as select 0 as cents");
         this.database = database;
         this.pool = database.pool(20);
     }

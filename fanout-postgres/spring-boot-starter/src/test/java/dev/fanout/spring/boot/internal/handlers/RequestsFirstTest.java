@@ -98,7 +98,7 @@ class RequestsFirstTest {
 
     @Test
     void requests_find_a_free_connection_beside_five_handlers_with_a_backlog(TestDatabase database) {
-        database.execute("drop schema if exists fanout cascade");
+        database.reset();
         HikariDataSource pool = database.pool(10);
         new ApplicationContextRunner()
                 .withBean(DataSource.class, () -> pool)

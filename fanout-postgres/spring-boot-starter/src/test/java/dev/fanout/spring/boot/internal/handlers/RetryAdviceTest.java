@@ -174,7 +174,7 @@ class RetryAdviceTest {
     @BeforeEach
     void prepare(TestDatabase given) {
         database = given;
-        database.execute("drop schema if exists fanout cascade");
+        database.reset();
     }
 
     @Test

@@ -100,8 +100,7 @@ class SerialHandlerTest {
 
     @BeforeEach
     void prepare(TestDatabase database) {
-        database.execute("drop schema if exists fanout cascade");
-        database.execute("drop table if exists counter");
+        database.reset();
         database.execute("create table counter as select 0::bigint as n");
     }
 

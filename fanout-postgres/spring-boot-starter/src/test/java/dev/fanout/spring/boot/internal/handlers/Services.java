@@ -212,7 +212,7 @@ final class Services implements AutoCloseable {
     private final HikariDataSource dataSource;
 
     Services(TestDatabase database) {
-        database.execute("drop schema if exists fanout cascade");
+        database.reset();
         dataSource = database.pool(30);
     }
 

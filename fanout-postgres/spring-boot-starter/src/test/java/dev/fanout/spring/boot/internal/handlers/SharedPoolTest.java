@@ -124,7 +124,7 @@ class SharedPoolTest {
     @BeforeEach
     void reset(TestDatabase given) {
         database = given;
-        database.execute("drop schema if exists fanout cascade");
+        database.reset();
     }
 
     @ParameterizedTest
