@@ -11,7 +11,7 @@
   </parent>
   <artifactId>fanout-console-spring-tests</artifactId>
   <name>fanout-console-spring-tests</name>
-  <description>Not published: runs the console's browser tests in Spring Boot, behind Spring Security.</description>
+  <description>Not published: runs one of the console's browser tests in Spring Boot, behind Spring Security.</description>
 
   <properties>
     <!-- Boot's versions replace the parent's. Boot's own dependencies do not converge. -->
@@ -88,6 +88,10 @@
       <plugin>
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
+          <!-- Leaves ChromiumTest. It logs in, follows links below the base path, and posts actions with the CSRF token. -->
+          <excludes>
+            <exclude>*BrowserTest.java</exclude>
+          </excludes>
           <systemPropertyVariables>
             <fanout.test.mount>dev.fanout.console.browser.SpringMount</fanout.test.mount>
           </systemPropertyVariables>
