@@ -105,6 +105,8 @@
     </dependency>
   </dependencies>
 
+  <!-- The test classes share a JVM, so each closes its context with @DirtiesContext. A cached context starts threads,
+       which the leak check of a later class would report. -->
   <build>
     <plugins>
       <plugin>
@@ -129,14 +131,4 @@
       </plugin>
     </plugins>
   </build>
-
-  <profiles>
-    <profile>
-      <id>long</id>
-      <properties>
-        <!-- Spring's cached contexts start threads, which the leak check of a later class would report. -->
-        <reuseForks>false</reuseForks>
-      </properties>
-    </profile>
-  </profiles>
 </project>

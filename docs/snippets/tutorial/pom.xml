@@ -14,8 +14,6 @@
   <description>Not published: the shop of the guide's tutorial and the recipes that add to it. Only the profile long builds it.</description>
 
   <properties>
-    <!-- ShopTest's cached context starts threads, which TutorialTest's leak check would report. -->
-    <reuseForks>false</reuseForks>
     <!-- Boot's versions replace the parent's. Boot's own dependencies do not converge. -->
     <jackson2.version>${boot.jackson2.version}</jackson2.version>
     <jackson3.version>${boot.jackson3.version}</jackson3.version>

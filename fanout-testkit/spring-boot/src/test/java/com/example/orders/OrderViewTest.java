@@ -10,6 +10,7 @@ import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.test.context.SpringBootTest;
+import org.springframework.test.annotation.DirtiesContext;
 import org.springframework.test.context.TestPropertySource;
 
 /** Runs the examples of handlers.md. */
@@ -21,6 +22,7 @@ import org.springframework.test.context.TestPropertySource;
         })
 @SpringBootTest
 @AutoConfigureFanout
+@DirtiesContext
 class OrderViewTest {
     @Autowired
     Orders orders;

@@ -11,10 +11,12 @@ import org.junit.jupiter.api.Test;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.data.jpa.test.autoconfigure.DataJpaTest;
 import org.springframework.context.annotation.Import;
+import org.springframework.test.annotation.DirtiesContext;
 import org.springframework.test.context.jdbc.Sql;
 
 @Tag("long")
 @Sql("schema.sql")
+@DirtiesContext
 // snippet: spring-recorder
 @DataJpaTest // on H2
 @Import(Orders.class)

@@ -12,6 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.data.jpa.test.autoconfigure.DataJpaTest;
 import org.springframework.context.annotation.Import;
+import org.springframework.test.annotation.DirtiesContext;
 import org.springframework.test.context.jdbc.Sql;
 import org.springframework.test.context.transaction.TestTransaction;
 
@@ -20,6 +21,7 @@ import org.springframework.test.context.transaction.TestTransaction;
 @DataJpaTest(properties = "spring.application.name=commits") // a database of its own
 @Import(Orders.class)
 @AutoConfigureRecordingAppender
+@DirtiesContext
 class RecordedAppendsTest {
     @Test
     void recorded_events_are_not_collected(@Autowired Orders orders, @Autowired RecordingEventAppender events) {

@@ -31,6 +31,7 @@ import org.springframework.boot.test.context.SpringBootTest;
 import org.springframework.context.annotation.Bean;
 import org.springframework.dao.InvalidDataAccessApiUsageException;
 import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.test.annotation.DirtiesContext;
 import org.springframework.test.context.TestPropertySource;
 import org.springframework.transaction.annotation.Transactional;
 import org.springframework.transaction.support.TransactionTemplate;
@@ -45,6 +46,7 @@ import org.springframework.transaction.support.TransactionTemplate;
             "spring.datasource.hikari.jdbc-url=jdbc:unused:production"
         })
 @AutoConfigureFanout
+@DirtiesContext
 class AutoConfigureFanoutTest {
 
     private static final Duration SHORT = Duration.ofMillis(200);

@@ -23,12 +23,14 @@ import org.springframework.boot.SpringBootConfiguration;
 import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
 import org.springframework.boot.jdbc.autoconfigure.DataSourceAutoConfiguration;
 import org.springframework.boot.test.context.SpringBootTest;
+import org.springframework.test.annotation.DirtiesContext;
 
 @Tag("long")
 @SpringBootTest(
         classes = {IsolationTest.View.class, IsolationTest.Mail.class, IsolationTest.Application.class},
         properties = "fanout.streams.orders.entities=order")
 @AutoConfigureFanout
+@DirtiesContext
 class IsolationTest {
 
     private static final List<String> DATABASES = new CopyOnWriteArrayList<>();

@@ -23,6 +23,7 @@ import org.springframework.boot.SpringBootConfiguration;
 import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
 import org.springframework.boot.jdbc.autoconfigure.DataSourceAutoConfiguration;
 import org.springframework.boot.test.context.SpringBootTest;
+import org.springframework.test.annotation.DirtiesContext;
 
 @Tag("long")
 @SpringBootTest(
@@ -34,6 +35,7 @@ import org.springframework.boot.test.context.SpringBootTest;
             "fanout.retry-backoff=20ms"
         })
 @AutoConfigureFanout
+@DirtiesContext
 class ParkedFailuresTest {
 
     private static final Duration SHORT = Duration.ofMillis(300);

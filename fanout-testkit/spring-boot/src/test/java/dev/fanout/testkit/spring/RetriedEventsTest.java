@@ -21,6 +21,7 @@ import org.springframework.boot.SpringBootConfiguration;
 import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
 import org.springframework.boot.jdbc.autoconfigure.DataSourceAutoConfiguration;
 import org.springframework.boot.test.context.SpringBootTest;
+import org.springframework.test.annotation.DirtiesContext;
 
 /** Waits after an expected failure whose event is still retried. One partition puts the other entities behind that event. */
 @Tag("long")
@@ -28,6 +29,7 @@ import org.springframework.boot.test.context.SpringBootTest;
         classes = {RetriedEventsTest.Mails.class, RetriedEventsTest.Application.class},
         properties = {"fanout.streams.orders.entities=order", "fanout.streams.orders.partitions=1"})
 @AutoConfigureFanout
+@DirtiesContext
 class RetriedEventsTest {
 
     private static final List<String> SENT = new CopyOnWriteArrayList<>();

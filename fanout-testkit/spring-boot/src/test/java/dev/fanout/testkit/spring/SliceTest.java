@@ -14,10 +14,12 @@ import org.springframework.boot.data.jpa.test.autoconfigure.DataJpaTest;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.test.annotation.DirtiesContext;
 
 @Tag("long")
 @DataJpaTest(properties = "fanout.streams.orders.entities=order")
 @AutoConfigureFanout
+@DirtiesContext
 class SliceTest {
 
     @Configuration

@@ -20,12 +20,14 @@ import org.springframework.boot.test.context.SpringBootTest;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
+import org.springframework.test.annotation.DirtiesContext;
 
 @Tag("long")
 @SpringBootTest(
         classes = ValidatingApplicationTest.Application.class,
         properties = {"fanout.migration=validate", "fanout.streams.orders.entities=order"})
 @AutoConfigureFanout
+@DirtiesContext
 class ValidatingApplicationTest {
 
     @SpringBootConfiguration
