@@ -54,7 +54,8 @@ class ReleasedSchemaTest {
         "rentals, 50",
         "clinic, 51",
         "hotel, 53",
-        "cinema, 76"
+        "cinema, 76",
+        "bakery, 79"
     })
     void views_functions_and_migrations_are_unchanged_after_an_upgrade_and_in_a_new_database(
             String dump, int version, PostgresServer server) throws Exception {
