@@ -31,7 +31,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs a consumer that claims ahead beside a released node, which counts a place for each claimed item. */
+/** Runs a consumer that claims ahead beside one of a released node, within one in-flight limit. */
 @FanoutTest
 @Tag("long")
 @Tag("released")
