@@ -30,7 +30,6 @@ import dev.fanout.internal.store.Storage;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.Collection;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -79,9 +78,7 @@ public record DefaultRebuilds<T>(Engine<T> engine, BiConsumer<T, List<Append>> a
 
     @Override
     public Rebuild request(String child, Duration timeout, Option... options) {
-        Set<Option> how = new HashSet<>(optionSet(options));
-        // Not in the request, because a node of release 0.13 cannot read one with an unknown option.
-        boolean acceptsFewerRows = how.remove(Option.ACCEPT_FEWER_ROWS);
+        Set<Option> how = optionSet(options);
         if (Objects.requireNonNull(timeout, "timeout").compareTo(Duration.ZERO) <= 0
                 || timeout.compareTo(LONGEST_REQUEST) > 0) {
             throw new IllegalArgumentException(
@@ -100,7 +97,8 @@ public record DefaultRebuilds<T>(Engine<T> engine, BiConsumer<T, List<Append>> a
         if (refusal.isPresent()) {
             throw new StartRefusedException(refusal.get());
         }
-        if (acceptsFewerRows) {
+        // The node that answers the request ignores this option.
+        if (how.contains(Option.ACCEPT_FEWER_ROWS)) {
             acceptFewerRows(child);
         }
         engine.changed();

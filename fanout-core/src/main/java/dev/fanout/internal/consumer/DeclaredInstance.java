@@ -324,7 +324,7 @@ final class DeclaredInstance {
                             || copy.change() == current.getOrDefault(tenant, 0L))) {
                 continue;
             }
-            // A change number proves nothing: a process of an earlier release may have written its own options later.
+            // A change number proves nothing: the application's old release may have written its own options later.
             InstanceSpec wanted = forTenant(template, tenant, startOf(tenant));
             boolean isEqual = copy != null
                     && read(tenant)

@@ -42,7 +42,7 @@ public final class StoreOwnership {
     private static final Duration TAKEOVER_WAIT = INTERVAL.plusSeconds(1);
 
     private static final int ATTEMPTS = 5;
-    /** A node of release 0.13 has other words before these. */
+    /** A problem that release 0.13 stored has other words before these. */
     private static final String REFUSED = "writes nothing, because ";
 
     private final ManagedStore store;

@@ -42,7 +42,7 @@ public final class TokenBucket {
     private static final Duration LEAD_PER_TURN = Duration.ofMillis(100);
     private static final Duration TIMER_TOLERANCE = Duration.ofMillis(20);
 
-    /** After this many refusals a bucket accepts any interval, because a node of an earlier release always reserves ahead. */
+    /** After this many refusals a bucket accepts any interval, or nodes that reserve further ahead could starve it. */
     private static final int MAX_REFUSALS = 16;
 
     private static final long EVICT_AFTER = Duration.ofMinutes(10).toNanos();

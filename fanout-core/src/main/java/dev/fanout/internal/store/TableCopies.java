@@ -54,7 +54,8 @@ public interface TableCopies {
     Optional<Copy> open(String child, int generation, List<String> tables);
 
     /**
-     * Makes sure that the live tables have the rows of a generation that serves. A node of release 0.13 switches without replacing them.
+     * Makes sure that the live tables have the rows of a generation that serves. A backup of release 0.13 can be from before their
+     * replacement, because that release switched in two steps.
      *
      * @return true for the first call that finds them replaced
      */

@@ -301,11 +301,11 @@ class ParkedPagesTest {
     void the_nodes_page_shows_live_and_dead_nodes_with_their_versions_and_work() {
         // The test inserts the row that a crashed node of an earlier release leaves.
         database.execute("insert into fanout.node (name, lease_length, children, schema_version)"
-                + " values ('old <b>', '3 seconds', '{}', 76)");
+                + " values ('old <b>', '3 seconds', '{}', 79)");
         try {
             assertThat(browser.page("/nodes")).contains("Checking", "different releases");
             eventually(() -> Pattern.compile(
-                            "node-a.*>Live<.*>lagging</a> 0<.*retention.*old &lt;b&gt;.*>Dead<.*>76<", Pattern.DOTALL)
+                            "node-a.*>Live<.*>lagging</a> 0<.*retention.*old &lt;b&gt;.*>Dead<.*>79<", Pattern.DOTALL)
                     .matcher(browser.page("/nodes"))
                     .find());
         } finally {

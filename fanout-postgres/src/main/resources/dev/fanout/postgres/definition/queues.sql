@@ -210,7 +210,7 @@ begin
 end
 $$;
 
--- Releases the entity of a deleted item. It is a trigger, because the previous release discards dead items with a plain DELETE.
+-- Releases the entity of a deleted item. It is a trigger, so that a plain DELETE, as in release 0.12, does so too.
 create or replace function ${schema}.release_entity() returns trigger language plpgsql as $$
 begin
     perform ${schema}.follow(array[old.instance], array[old.entity_no]);

@@ -1,7 +1,8 @@
 -- The required version, which keeps the nodes of older releases from joining.
 
 -- Raises the required version. Returns true if it is at least p_version afterwards. Returns false and changes nothing while a node of
--- an earlier release is registered, also a dead one. p_feature is unused, but nodes of 0.12 pass it.
+-- an earlier release is registered, also a dead one. p_feature is unused.
+-- Only tests call it, but a node of 0.14 looks it up to check its role's privileges. Drop it in the migration that refuses those nodes.
 create or replace function ${schema}.require_version(p_version integer, p_feature text) returns boolean
 language plpgsql volatile security definer set search_path = pg_catalog, pg_temp as $$
 begin

@@ -1,4 +1,4 @@
--- Lets a job delete, or holds it. A held job is examined again, because a node of an earlier release may delete the same documents.
+-- Lets a job delete, or holds it. A held job is examined again, because it ends once none of its deletions is left.
 -- Parameters: 1 deletions · 2 allowed · 3 job
 update ${schema}.document_job j
    set deletions = p.deletions, confirmed = p.allowed, state = case when p.allowed then 'running' else 'held' end,

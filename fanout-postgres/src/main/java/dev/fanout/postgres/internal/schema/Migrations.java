@@ -38,7 +38,7 @@ record Migrations(StoreContext storeContext, MigrationMode mode) {
     static final String HISTORY = "flyway_schema_history";
 
     /** The last migration that is recorded with its version, which is the last one of the oldest release that may start. */
-    static final int ALWAYS_REQUIRED = 76;
+    static final int ALWAYS_REQUIRED = 79;
 
     /** A migration may rewrite tables, or wait for another process that does. */
     private static final Duration NETWORK_TIMEOUT = Duration.ofMinutes(10);

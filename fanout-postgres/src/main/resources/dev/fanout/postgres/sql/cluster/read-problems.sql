@@ -7,8 +7,6 @@ select p.kind, p.subject, p.severity, p.cause, p.remedy, p.child, p.details ->> 
        p.severity = 'WARNING' and p.details @> '{"advice": true}' as advice
   from ${schema}.problem p
  where p.expires_at > pg_catalog.clock_timestamp()
-   -- A node of release 0.13 stores this kind without an expiry, and no later one resolves it.
-   and p.kind <> 'kafka_policy_unknown'
    -- read-lag.sql shows the report of an outage as a current failure, from which the problem with its cause is derived.
    and (p.kind, p.cause) <> ('store_down', 'every call fails')
    and not (p.kind = 'late_start'

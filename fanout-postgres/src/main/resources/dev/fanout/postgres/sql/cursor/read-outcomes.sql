@@ -1,5 +1,5 @@
 -- Reads the events of an entity that a child has given up, by version. An accepted request stands in for a discard that no checkpoint
--- has recorded yet, or that the previous release has made.
+-- has recorded yet, or that release 0.12 has made.
 -- Reads: event_outcome and event_discard by a range of the primary key; event by (entity_no, version) · Locks: nothing
 select distinct on (n.version) null, n.version, n.outcome, n.attempts, (extract(epoch from n.decided_at) * 1000000)::bigint, n.cause
   from (select o.version, o.outcome, o.attempts, o.decided_at, o.cause

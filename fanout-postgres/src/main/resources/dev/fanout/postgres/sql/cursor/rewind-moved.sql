@@ -1,7 +1,7 @@
 -- Takes a moved child's cursor back to where its two logs begin to differ (move-child.sql), once per partition. The former owner may
 -- have gone further in the former log. The gates drop what it has applied there, and the anchor moves too, which preserves the counts.
 -- What it has parked there loses its position, as if a rebuild had parked it (park-events.sql), or the cursor would count it twice.
--- The cursor stops at the oldest record: if the previous release has run the child since the move, retention may have passed that place.
+-- The cursor stops at the oldest record: if release 0.12 has run the child since the move, retention may have passed that place.
 -- A queue's instance that has fallen behind beyond that place goes back too. queue_delivered drops what it has received.
 -- MUST precede the first delivery under the lease, and be followed by assert-lease.sql in its transaction.
 -- Reads: attachment by primary key; if it has moved, cursor and log by one probe each, its parked events and its lagging instances

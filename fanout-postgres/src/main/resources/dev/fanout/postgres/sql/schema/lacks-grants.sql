@@ -5,7 +5,9 @@
 select pg_catalog.quote_ident(r.name)
   from (select ?::name) r (name)
  where not (pg_catalog.has_schema_privilege(r.name, '${schema}'::regnamespace::oid, 'usage')
-            and pg_catalog.has_function_privilege(r.name, '${schema}.require_version'::regproc::oid, 'execute')
+            and (select pg_catalog.bool_and(pg_catalog.has_function_privilege(r.name, f.oid, 'execute'))
+                   from pg_catalog.pg_proc f
+                  where f.pronamespace = '${schema}'::regnamespace)
             and (select pg_catalog.bool_and(pg_catalog.has_table_privilege(r.name, '${schema}.lease', p))
                    from pg_catalog.unnest(array['select', 'insert', 'update', 'delete']) p)
             and (select pg_catalog.bool_and(pg_catalog.has_sequence_privilege(r.name, c.oid, 'usage'))

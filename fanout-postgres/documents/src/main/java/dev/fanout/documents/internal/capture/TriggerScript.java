@@ -158,7 +158,7 @@ public record TriggerScript(
         return Sql.quote(schema) + "." + function() + "()";
     }
 
-    /** Reads a key once, but records it under each of its names, because an older node runs one lookup per name. */
+    /** Reads a key once, but records it under each of its names, as the triggers that are already installed do. */
     private String body() {
         Map<List<Column>, String> variables = new LinkedHashMap<>();
         StringBuilder record = new StringBuilder();

@@ -237,7 +237,7 @@ class TablesAtomicSwitchTest {
     void activation_completes_the_switch_of_a_node_that_commits_before_it_replaces_the_rows() {
         startWithTwoOldRows();
         shop.startBlockedRebuild();
-        // Hides the copies from the switch, which then does what a node of release 0.13 does.
+        // Hides the copies from the switch, which then leaves what a backup of release 0.13 can hold.
         database.execute("""
                 create function restore_tables() returns trigger language plpgsql
                     as 'begin new.tables := array[''revenue'', ''sale'']; return new; end';

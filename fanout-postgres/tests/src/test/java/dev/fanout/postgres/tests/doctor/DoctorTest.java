@@ -430,7 +430,7 @@ class DoctorTest {
 
             // The row that a killed node leaves.
             database.execute("insert into fanout.node (name, lease_length, children, joined_at, schema_version)"
-                    + " values ('killed', '300 ms', '{search}', now() - interval '1 hour', 76)");
+                    + " values ('killed', '300 ms', '{search}', now() - interval '1 hour', 79)");
             assertThat(doctor.examine())
                     .allMatch(found -> found.severity() == Severity.ERROR)
                     .anyMatch(found -> found.check() == Check.CHILD_NOT_RUN)
@@ -445,11 +445,11 @@ class DoctorTest {
     void a_node_without_a_relay_is_alive_by_its_heartbeat() {
         unstarted().close();
         database.execute("insert into fanout.node (name, lease_length, children, looked_at, schema_version)"
-                + " values ('relay', '1 minute', '{}', array[now() + interval '1 hour'], 76)");
+                + " values ('relay', '1 minute', '{}', array[now() + interval '1 hour'], 79)");
         database.execute("insert into fanout.lease (resource, node, token) select 'lane/0', id, 1 from fanout.node"
                 + " on conflict (resource) do update set node = excluded.node, token = 1");
         database.execute("insert into fanout.node (name, lease_length, children, joined_at, schema_version)"
-                + " values ('worker', '1 minute', '{search}', now() - interval '1 hour', 76)");
+                + " values ('worker', '1 minute', '{search}', now() - interval '1 hour', 79)");
         CompletableFuture<List<Finding>> findings = CompletableFuture.supplyAsync(doctor::examine, Engines.ASIDE);
         await().atMost(Engines.PATIENCE).until(() -> {
             database.execute("update fanout.node set heartbeat = heartbeat + 1");

@@ -197,7 +197,7 @@ class InspectorTest {
         // A node that crashed leaves its row behind.
         application.stop(PATIENCE);
         database.execute("insert into fanout.node (name, lease_length, children, schema_version)"
-                + " values ('crashed', '1 second', '{ledger}', 76)");
+                + " values ('crashed', '1 second', '{ledger}', 79)");
         assertThat(stuckChildren(openTool(pool).inspect().observeStatus())).contains("ledger");
     }
 

@@ -113,7 +113,7 @@ class WakeHolderTest {
     private void listens(Duration lease) {
         database.execute("""
                 insert into fanout.node (name, lease_length, children, schema_version, listener_pid, listener_start)
-                select 'other', interval '%s', '{}', 76, a.pid, a.backend_start from pg_stat_activity a
+                select 'other', interval '%s', '{}', 79, a.pid, a.backend_start from pg_stat_activity a
                   join pg_locks l on l.pid = a.pid and l.locktype = 'advisory' and l.mode = 'ExclusiveLock'""".formatted(lease));
     }
 

@@ -30,8 +30,7 @@ class OlderNodesTest {
 
     /** Inserts the columns that the previous release does. */
     private static final String JOIN =
-            "insert into fanout.node (name, lease_length, children, knows_sets, schema_version)"
-                    + " values (?, '1 hour', '{}', true, ?)";
+            "insert into fanout.node (name, lease_length, children, schema_version) values (?, '1 hour', '{}', ?)";
 
     /** No node starts, so none can evict the dead ones. */
     @ParameterizedTest
@@ -43,7 +42,7 @@ class OlderNodesTest {
             assertThat(database.column(NODES)).isNotEmpty();
             if (script) {
                 database.execute(PostgresStore.upgradeScript("fanout", version));
-                assertThat(database.number(REQUIRED)).isEqualTo(76);
+                assertThat(database.number(REQUIRED)).isEqualTo(79);
             }
 
             try (Fanout<Connection> fanout = Fanout.builder(PostgresStore.of(database.pool(4))).stream(
@@ -63,7 +62,7 @@ class OlderNodesTest {
                         .as("the old partition and the new ones")
                         .isEqualTo(1 + 3);
             }
-            assertThat(database.number(REQUIRED)).isEqualTo(76);
+            assertThat(database.number(REQUIRED)).isEqualTo(79);
         }
     }
 
@@ -72,22 +71,22 @@ class OlderNodesTest {
     void the_upgrade_keeps_the_nodes_of_the_previous_release_and_evicts_older_ones_for_good(
             boolean script, PostgresServer server) throws Exception {
         try (TestDatabase database = server.createDatabase()) {
-            Dump.load(database, "cinema", Duration.ofHours(1));
+            Dump.load(database, "bakery", Duration.ofHours(1));
             database.execute("delete from fanout.node");
-            database.execute(JOIN, "previous", 76);
-            database.execute(JOIN, "older", 53);
+            database.execute(JOIN, "previous", 79);
+            database.execute(JOIN, "older", 76);
 
             if (script) {
-                database.execute(PostgresStore.upgradeScript("fanout", 76));
+                database.execute(PostgresStore.upgradeScript("fanout", 79));
             } else {
                 Fanout.builder(PostgresStore.of(database.pool(4))).build().close();
             }
 
             assertThat(database.column(NODES)).containsExactly("previous");
-            assertThat(database.number(REQUIRED)).isEqualTo(76);
-            assertThatThrownBy(() -> database.execute(JOIN, "older", 53))
-                    .hasStackTraceContaining("node older cannot join: the schema requires version 76");
-            assertThat(database.execute(JOIN, "restarted", 76)).isOne();
+            assertThat(database.number(REQUIRED)).isEqualTo(79);
+            assertThatThrownBy(() -> database.execute(JOIN, "older", 76))
+                    .hasStackTraceContaining("node older cannot join: the schema requires version 79");
+            assertThat(database.execute(JOIN, "restarted", 79)).isOne();
         }
     }
 
@@ -105,6 +104,23 @@ class OlderNodesTest {
             Fanout.builder(PostgresStore.of(database.pool(4))).build().close();
 
             assertThat(database.number(warnings)).isZero();
+        }
+    }
+
+    /** Release 0.13 stored {@code kafka_policy_unknown} without an expiry. */
+    @Test
+    void the_upgrade_deletes_a_removed_kind_of_problem_and_keeps_the_others(PostgresServer server) throws Exception {
+        try (TestDatabase database = server.createDatabase()) {
+            Dump.load(database, "cinema", Duration.ofHours(1));
+            database.execute("""
+                    insert into fanout.problem (kind, subject, severity, cause, remedy, expires_at)
+                    select kind, 'search/orders', 'WARNING', 'why', 'how', now() + interval '99 years'
+                      from unnest(array['kafka_policy_unknown', 'moved']) kind""");
+
+            Fanout.builder(PostgresStore.of(database.pool(4))).build().close();
+
+            assertThat(database.column("select kind from fanout.problem where subject = 'search/orders'"))
+                    .containsExactly("moved");
         }
     }
 }

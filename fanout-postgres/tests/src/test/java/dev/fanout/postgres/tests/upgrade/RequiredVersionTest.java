@@ -87,9 +87,9 @@ class RequiredVersionTest {
     @Test
     void a_new_schema_requires_the_previous_release() {
         String seen = "select count(*) from fanout.flyway_schema_history where version is not null";
-        assertThat(database.number(seen)).isEqualTo(76);
-        assertThat(require(77)).isTrue();
-        assertThat(database.number(seen)).isEqualTo(77);
+        assertThat(database.number(seen)).isEqualTo(79);
+        assertThat(require(80)).isTrue();
+        assertThat(database.number(seen)).isEqualTo(80);
     }
 
     @Test
