@@ -42,6 +42,7 @@ class LeasesTest {
     private final Parts parts;
 
     LeasesTest(TestDatabase database) {
+        database.reset();
         this.database = database;
         this.pool = database.pool(2);
         this.parts = Parts.open(pool, database.dataSource());
