@@ -42,8 +42,8 @@ import org.openqa.selenium.remote.http.HttpMethod;
 /**
  * Runs the installed Chromium for a test class. Each test starts with a viewport of 1,024 by 768 px.
  *
- * <p>The module {@code spring-tests} runs this package again, with the console mounted in Spring Boot. So a test MUST NOT
- * assume a base path, or use a class of another test package.
+ * <p>The module {@code spring-tests} compiles this package again, and runs {@code ChromiumTest} with the console mounted in
+ * Spring Boot. So a test MUST NOT assume a base path, or use a class of another test package.
  */
 final class Chromium implements BeforeAllCallback, BeforeEachCallback, AfterEachCallback, AfterAllCallback {
 
