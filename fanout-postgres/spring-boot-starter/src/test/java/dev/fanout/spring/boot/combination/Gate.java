@@ -17,8 +17,9 @@ record Gate(JdbcTemplate jdbc) {
     void pass(String name) throws InterruptedException {
         if (!name.equals(OPEN) && isClosed(name)) {
             System.out.println(announcement(name));
-            while (isClosed(name)) {
-                Thread.sleep(200); // polling interval
+            Replica.poll(() -> Thread.currentThread().isInterrupted() || !isClosed(name));
+            if (Thread.interrupted()) {
+                throw new InterruptedException();
             }
         }
     }

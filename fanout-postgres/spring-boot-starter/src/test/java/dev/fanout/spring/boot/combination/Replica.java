@@ -1,12 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.spring.boot.combination;
 
+import static org.awaitility.Awaitility.await;
+
 import dev.fanout.spring.boot.autoconfigure.FanoutAppenderAutoConfiguration;
 import dev.fanout.spring.boot.autoconfigure.FanoutAutoConfiguration;
 import dev.fanout.spring.boot.autoconfigure.FanoutCodecAutoConfiguration;
 import dev.fanout.spring.boot.autoconfigure.FanoutHandlersAutoConfiguration;
 import dev.fanout.spring.boot.autoconfigure.FanoutTransactionAutoConfiguration;
 import java.util.List;
+import java.util.concurrent.Callable;
 import org.springframework.boot.WebApplicationType;
 import org.springframework.boot.autoconfigure.AutoConfigurationPackage;
 import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
@@ -46,22 +49,27 @@ public class Replica {
 
     private record Request(String tenant, Object event) {}
 
-    public static void main(String[] arguments) throws InterruptedException {
+    public static void main(String[] arguments) {
         ConfigurableApplicationContext context = new SpringApplicationBuilder(Replica.class)
                 .web(WebApplicationType.NONE)
                 .run(arguments);
         JdbcTemplate jdbc = context.getBean(JdbcTemplate.class);
         TransactionTemplate transactions = context.getBean(TransactionTemplate.class);
         System.out.println(READY);
-        while (context.isActive()) {
+        poll(() -> {
             try {
                 transactions.executeWithoutResult(_ -> publishRequests(jdbc, context));
             } catch (RuntimeException failure) {
                 // A request stays in its table unless its event was committed.
                 System.out.println("publishing failed: " + failure);
             }
-            Thread.sleep(100); // polling interval
-        }
+            return !context.isActive();
+        });
+    }
+
+    /** Evaluates the condition on the calling thread until it holds. */
+    static void poll(Callable<Boolean> condition) {
+        await().forever().dontCatchUncaughtExceptions().pollInSameThread().until(condition);
     }
 
     private static void publishRequests(JdbcTemplate jdbc, ApplicationEventPublisher publisher) {
