@@ -33,7 +33,9 @@ public final class Membership implements Worker {
 
     private final AtomicLong term = new AtomicLong();
 
-    private Set<String> advertised = Set.of();
+    /** The capabilities in this node's row, as of the last write or survey. */
+    private volatile Set<String> advertised = Set.of();
+
     private volatile long node = -1;
     private volatile long renewed;
     private volatile long reused = -1;
@@ -143,10 +145,18 @@ public final class Membership implements Worker {
      * Gives up this node's number if it is stored under another name. A restore rolls the numbers back, so another process can
      * join under this one's number. The next heartbeat then joins again.
      *
+     * <p>Otherwise notes the stored capabilities, so that the next heartbeat corrects them. A write that failed may have committed,
+     * even after a later one. The node would then get none of the children that its row lacks.
+     *
      * @param stored a node of a survey
      */
     void check(Leases.Node stored) {
-        if (stored.no() == node && !stored.name().equals(name)) {
+        if (stored.no() != node) {
+            return;
+        }
+        if (stored.name().equals(name)) {
+            advertised = stored.children();
+        } else {
             reused = stored.no();
         }
     }
