@@ -34,7 +34,7 @@ class ServerRequirementsTest {
     private static final String UPGRADE_OBSTACLES = """
             select concat_ws(' ', 'column', c.relname, a.attname, t.typname)
               from pg_class c
-              join pg_attribute a on a.attrelid = c.oid and a.attnum > 0
+              join pg_attribute a on a.attrelid = c.oid and a.attnum > 0 and not a.attisdropped
               join pg_type t on a.atttypid in (t.oid, t.typarray)
              where c.relnamespace = 'fanout'::regnamespace
                and (t.typname ~ '^reg' and t.typname not in ('regclass', 'regtype')
