@@ -161,7 +161,6 @@ class RebuildingTest {
         return fanout.rebuilds().await("names", SOON, progress -> {}).orElseThrow();
     }
 
-    // snippet: baseline-rows
     static final class AssetRows implements Baseline<Connection> {
 
         @Override
@@ -180,7 +179,6 @@ class RebuildingTest {
             return rows;
         }
     }
-    // end
 
     @Test
     void an_import_with_its_own_event_type_sends_no_mail() throws Exception {
@@ -192,14 +190,12 @@ class RebuildingTest {
         Projection mailer = recording(mailed);
         try (HikariDataSource dataSource = database.pool(6)) {
             var builder = Fanout.builder(PostgresStore.of(dataSource)).stream("assets", s -> s.entities("asset"));
-            // snippet: baseline-import
             builder.child("search", c -> c.of("assets").projection(search));
             builder.child(
                     "mail",
                     c -> c.of("assets").filter(Filter.type("asset.created")).projection(mailer));
             Fanout<Connection> fanout = builder.build();
             fanout.rebuilds().importBaseline("existing-assets", new AssetRows(), ProgressBar.on(System.err));
-            // end
             try (fanout) {
                 fanout.start();
                 fanout.inTransaction(
