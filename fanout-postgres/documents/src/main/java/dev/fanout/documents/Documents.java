@@ -68,6 +68,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A child or queue instance with a filter mirrors the documents that match. If it has received a document, and the filter
  * rejects a later event of it, it receives such a tombstone with that event's version instead. {@link #partialChildren} do not.
+ * That tombstone has the event's id, a null payload and no headers.
  *
  * <p>Declare the query's functions {@code stable}. With a volatile one, PostgreSQL computes every document to list the ids.
  * An id such as {@code 'parcel-' || id} loads through its key if the outermost {@code select} computes it and the node's
@@ -350,6 +351,9 @@ public final class Documents {
      * document, it receives its real deletion whatever its filter says, and a filter whose types exclude {@code <name>.saved}
      * receives only real deletions. An audit accepts a partial child's stale documents.
      *
+     * <p>The backfill is a rebuild that skips {@code reset()} and affects no other child. Also name a child here whose filter
+     * function selects only deletions.
+     *
      * @param children children of the documents' stream, or of a stream below it, in any process
      * @return the definition
      */
@@ -405,6 +409,10 @@ public final class Documents {
      * table before each batch of deletions. To avoid that, give the policy a true alternative that reads no column, as in
      * {@code current_setting('app.tenant', true) is null or ...}. If a view's owner is filtered, the node's role needs
      * {@code SELECT} on the table and the same policies, or fanout cannot test them and stops.
+     *
+     * <p>A table's owner sees all rows unless the table has {@code FORCE}. A view reads as its owner unless it has {@code
+     * security_invoker}. A loader gets the advice if a table in its id query, {@code table} or {@code unwatched} has row-level
+     * security. After you change the rights of its own connection's role, restart, because PostgreSQL caches the policies in plans.
      *
      * @return the definition
      */

@@ -68,12 +68,10 @@ class ManualTest {
     @Test
     void the_example_without_triggers_is_a_valid_definition() {
         Documents.Loader repository = (ids, tx) -> Map.of();
-        // snippet: documents-loader
         Documents listings = Documents.of("listing")
                 .loader("select id from product", (ids, tx) -> repository.load(ids, tx))
                 .revision("2")
                 .events("products", event -> List.of(event.entity().id()));
-        // end
         assertThat(listings.name()).isEqualTo("listing");
     }
 }
