@@ -8,7 +8,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Gives fanout access to a derived store for {@link Children#verify} and {@link Children#repair}. The store must keep
- * each entity's version.
+ * each entity's version. It is compared with what the child has applied, so lag and filters cause no mismatch. An event
+ * that the projection skips counts as applied, so {@link #held} must report its version.
  *
  * <p>Delivery continues during a repair, so a repair must not overwrite newer data with older data.
  */

@@ -270,7 +270,6 @@ class RedisEngineTest {
             assertThat(client.ttl("asset:a0")).isBetween(1L, 3_600L);
             assertThat(client.del("asset:a0")).isOne();
 
-            // snippet: verify-and-repair
             Optional<String> next = Optional.of("");
             while (next.isPresent()) {
                 Verified page = fanout.children().verify("asset-cache", sink, next.get());
@@ -279,7 +278,6 @@ class RedisEngineTest {
                 }
                 next = page.next();
             }
-            // end
 
             assertThat(client.get("asset:a0")).isEqualTo("7");
         }
