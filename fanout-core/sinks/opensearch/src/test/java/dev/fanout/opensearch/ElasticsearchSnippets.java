@@ -22,9 +22,16 @@ final class ElasticsearchSnippets {
 
     private ElasticsearchSnippets() {}
 
+    /**
+     * Creates a client that trusts only one certificate authority. For a publicly trusted certificate, leave out the connection
+     * manager.
+     *
+     * @param caFile the authority's certificate, such as Elasticsearch's {@code config/certs/http_ca.crt}
+     * @param authorization returns {@code "ApiKey " + encodedKey}, or {@code Basic} credentials. The client calls it for each
+     *     request, so a rotated key needs no restart
+     */
     static OpenSearchClient client(String host, int port, Path caFile, Supplier<String> authorization)
             throws IOException, GeneralSecurityException {
-        // snippet: elasticsearch-client
         KeyStore trusted = KeyStore.getInstance("PKCS12");
         trusted.load(null, null);
         try (var pem = Files.newInputStream(caFile)) {
@@ -43,7 +50,6 @@ final class ElasticsearchSnippets {
                 .setMapper(new JacksonJsonpMapper())
                 .build();
         OpenSearchClient client = new OpenSearchClient(transport);
-        // end
         return client;
     }
 }
