@@ -27,6 +27,12 @@ import org.apache.kafka.streams.state.Stores;
  * A Kafka Streams processor that drops repeated and stale versions from a topic that {@link KafkaSink} writes. Pass it
  * to {@code KStream.processValues} directly after the source. It needs the optional dependency {@code kafka-streams}.
  *
+ * <pre>{@code
+ * streams.stream("placed-orders", Consumed.with(Serdes.ByteArray(), Serdes.ByteArray()))
+ *         .processValues(KafkaVersionGate.records(Stores.persistentKeyValueStore("gate")))
+ *         .to("placed-orders-gated", Produced.valueSerde(Serdes.ByteArray()));
+ * }</pre>
+ *
  * <p>A state store keeps each entity's highest {@link Event#gateVersion()}. A tombstone's entry stays, so an older event
  * cannot recreate a deleted entity. The null record that follows a deletion in a compacted topic counts as a repeat. If
  * the records go on to another compacted topic, set {@link KafkaSink.Builder#tombstonePayloads} to false.
@@ -36,6 +42,7 @@ import org.apache.kafka.streams.state.Stores;
  * crash, and the entity's newest version passes last. An effect outside Kafka can repeat in both modes.
  *
  * <p>A record that cannot be decoded throws, which invokes the application's processing exception handler.
+ * By default, that stops the application. The state store grows with the number of entities ever seen.
  *
  * @param <V> the type of the forwarded values
  */

@@ -73,13 +73,11 @@ class KafkaProjectionRunnerTest {
         Map<String, Object> kafka = config;
         Projection search = this::apply;
 
-        // snippet: kafka-runner
         KafkaProjectionRunner runner = KafkaProjectionRunner.builder(kafka, "search")
                 .topics("asset-events")
                 .selfGated(search)
                 .build();
         runner.start(); // call close() at shutdown
-        // end
         runners.add(runner);
         until(() -> applied.contains("a1"));
         runner.close();

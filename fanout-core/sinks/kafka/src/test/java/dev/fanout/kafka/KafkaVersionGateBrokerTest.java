@@ -43,12 +43,10 @@ class KafkaVersionGateBrokerTest {
     }
 
     private void runUntil(Event last, Path state) {
-        // snippet: kafka-version-gate
         StreamsBuilder streams = new StreamsBuilder();
         streams.stream("placed-orders", Consumed.with(Serdes.ByteArray(), Serdes.ByteArray()))
                 .processValues(KafkaVersionGate.records(Stores.persistentKeyValueStore("gate")))
                 .to("placed-orders-gated", Produced.valueSerde(Serdes.ByteArray()));
-        // end
         Properties config = new Properties();
         config.putAll(broker.clientSettings());
         config.put("application.id", "gate-test");
