@@ -166,7 +166,6 @@ class SeveralDatabasesTest {
             return Outcome.applied();
         };
         Map<String, DataSource> pools = Map.of("acme", acme.dataSource(), "beta", beta.dataSource());
-        // snippet: spring-engine-per-database
         List<Fanout<Connection>> engines = new ArrayList<>(); // close them at shutdown
         Map<String, SpringAppender> appenders = new HashMap<>();
         pools.forEach((tenant, pool) -> {
@@ -179,7 +178,6 @@ class SeveralDatabasesTest {
             engine.start();
         });
         EventAppender events = batch -> appenders.get(CurrentTenant.get()).append(batch);
-        // end
         try {
             withRouting()
                     .withPropertyValues("fanout.enabled=false")
