@@ -67,8 +67,8 @@ import org.jspecify.annotations.Nullable;
  * whole document as its payload, or is a tombstone of type {@code <name>.deleted}.
  *
  * <p>A child or queue instance with a filter mirrors the documents that match. If it has received a document, and the filter
- * rejects a later event of it, it receives such a tombstone with that event's version instead. {@link #partialChildren} do not.
- * That tombstone has the event's id, a null payload and no headers.
+ * rejects a later event of it, it receives such a tombstone instead, with that event's version and id, a null payload and no
+ * headers. {@link #partialChildren} do not.
  *
  * <p>Declare the query's functions {@code stable}. With a volatile one, PostgreSQL computes every document to list the ids.
  * An id such as {@code 'parcel-' || id} loads through its key if the outermost {@code select} computes it and the node's
@@ -349,10 +349,8 @@ public final class Documents {
      * <p>Any other self-gated child is backfilled, unless the stream has a history window. A rebuild replaces the backfill.
      * If you cancel it, {@link DocumentStream#awaitApplied} times out until you rebuild the child. If it has a
      * document, it receives its real deletion whatever its filter says, and a filter whose types exclude {@code <name>.saved}
-     * receives only real deletions. An audit accepts a partial child's stale documents.
-     *
-     * <p>The backfill is a rebuild that skips {@code reset()} and affects no other child. Also name a child here whose filter
-     * function selects only deletions.
+     * receives only real deletions. An audit accepts a partial child's stale documents. The backfill is a rebuild that skips
+     * {@code reset()} and affects no other child. Also name a child here whose filter function selects only deletions.
      *
      * @param children children of the documents' stream, or of a stream below it, in any process
      * @return the definition

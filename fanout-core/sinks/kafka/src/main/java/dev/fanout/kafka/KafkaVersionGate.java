@@ -41,8 +41,8 @@ import org.apache.kafka.streams.state.Stores;
  * once and in increasing order. With {@code at_least_once}, the records after the last commit can pass again after a
  * crash, and the entity's newest version passes last. An effect outside Kafka can repeat in both modes.
  *
- * <p>A record that cannot be decoded throws, which invokes the application's processing exception handler.
- * By default, that stops the application. The state store grows with the number of entities ever seen.
+ * <p>A record that cannot be decoded throws, which invokes the application's processing exception handler. By default,
+ * that stops the application. The state store grows with the number of entities ever seen.
  *
  * @param <V> the type of the forwarded values
  */
