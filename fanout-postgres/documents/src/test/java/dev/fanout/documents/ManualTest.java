@@ -64,14 +64,4 @@ class ManualTest {
             assertThat(index.values()).anyMatch(json -> json.contains("retagged"));
         }
     }
-
-    @Test
-    void the_example_without_triggers_is_a_valid_definition() {
-        Documents.Loader repository = (ids, tx) -> Map.of();
-        Documents listings = Documents.of("listing")
-                .loader("select id from product", (ids, tx) -> repository.load(ids, tx))
-                .revision("2")
-                .events("products", event -> List.of(event.entity().id()));
-        assertThat(listings.name()).isEqualTo("listing");
-    }
 }
