@@ -46,7 +46,9 @@ public class DemoApplication {
         void confirm(OrderPlaced order) {
             mailer.send(order.email());
         }
+        // end
 
+        // snippet: readme-transactional
         @FanoutHandler("reserve-stock")
         @Transactional
         void reserve(OrderPlaced order) {
