@@ -4,6 +4,7 @@ import { slug } from 'github-slugger';
 import { defineConfig } from 'vitepress';
 
 const JAVADOC = /^\/api\//;
+const OPEN_GROUPS = ['Guide', 'Every application', 'Develop'];
 
 // Each section of the index is a group of the sidebar, and each subsection a group within it.
 function groups(markdown, marker) {
@@ -15,7 +16,7 @@ function groups(markdown, marker) {
       const nested = groups(section, `${marker}#`);
       const links = [...section.matchAll(/^- \[(.+?)\]\(\.(.+?)(?:index)?\.md\)/gm)];
       const items = nested.length > 0 ? nested : links.map(([, text, link]) => ({ text, link }));
-      return { text, collapsed: text !== 'Guide', items };
+      return { text, collapsed: !OPEN_GROUPS.includes(text), items };
     });
 }
 
