@@ -17,8 +17,6 @@
 
   <properties>
     <experiment.seed>1</experiment.seed>
-    <!-- true also replaces the chart and the tables in the manual -->
-    <experiment.manual>false</experiment.manual>
   </properties>
 
   <dependencies>
@@ -78,8 +76,6 @@
                 <argument>dev.fanout.examples.dualwrite.Main</argument>
                 <argument>${experiment.seed}</argument>
                 <argument>${project.basedir}/target/results</argument>
-                <argument>${experiment.manual}</argument>
-                <argument>${project.basedir}/../..</argument>
               </arguments>
             </configuration>
           </plugin>

@@ -9,20 +9,17 @@ import java.util.List;
 /** Runs the experiment, prints its tables and draws its chart. */
 public final class Main {
 
-    private static final String BEGIN = "<!-- results: written by the experiment -->\n";
-    private static final String END = "<!-- end of results -->";
-
     private Main() {}
 
     /**
      * Runs the experiment on temporary PostgreSQL and Redis servers.
      *
-     * @param args the seed, the output directory, whether to update the manual, and the manual's directory
+     * @param args the seed and the output directory
      * @throws Exception if a server or an application process fails
      */
     public static void main(String[] args) throws Exception {
-        if (args.length != 4 || !args[0].matches("-?\\d{1,18}")) {
-            exit("Usage: Main SEED OUTPUT_DIRECTORY true|false MANUAL_DIRECTORY. The seed is a whole number.");
+        if (args.length != 2 || !args[0].matches("-?\\d{1,18}")) {
+            exit("Usage: Main SEED OUTPUT_DIRECTORY. The seed is a whole number.");
         }
         if (!RedisServer.isInstalled()) {
             exit(RedisServer.MISSING);
@@ -38,20 +35,6 @@ public final class Main {
         Files.writeString(directory.resolve("results.md"), tables);
         Files.write(directory.resolve("divergences.csv"), csv(results));
         System.out.println("The chart is " + Files.writeString(directory.resolve("dual-write.svg"), chart));
-        if (Boolean.parseBoolean(args[2])) {
-            Path page = Path.of(args[3], "examples", "dual-write", "README.md");
-            Files.writeString(page, replaceResults(Files.readString(page), tables));
-            Files.writeString(Path.of(args[3], "images", "dual-write.svg"), chart);
-        }
-    }
-
-    static String replaceResults(String page, String tables) {
-        int from = page.indexOf(BEGIN);
-        int to = page.indexOf(END);
-        if (from < 0 || to < from) {
-            throw new IllegalStateException("The manual's page needs the lines " + BEGIN.strip() + " and " + END);
-        }
-        return page.substring(0, from) + BEGIN + "\n" + tables + "\n" + page.substring(to);
     }
 
     private static List<String> csv(List<Result> results) {
