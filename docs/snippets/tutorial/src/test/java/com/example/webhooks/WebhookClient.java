@@ -21,7 +21,6 @@ import org.springframework.boot.http.client.HttpComponentsHttpClientBuilder;
 import org.springframework.boot.http.client.InetAddressFilter;
 import org.springframework.stereotype.Component;
 
-// snippet: webhook-client
 @Component
 class WebhookClient implements AutoCloseable {
     /** Boot's filter lacks the IPv6 addresses outside 2000::/3, and the documentation range 3fff::/20. */
@@ -79,4 +78,3 @@ class WebhookClient implements AutoCloseable {
         http.close();
     }
 }
-// end

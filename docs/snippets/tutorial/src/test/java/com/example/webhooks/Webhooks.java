@@ -22,7 +22,6 @@ import org.apache.hc.core5.http.HttpResponse;
 import org.springframework.stereotype.Component;
 import tools.jackson.databind.json.JsonMapper;
 
-// snippet: webhook-sender
 @Component
 record Webhooks(Endpoints endpoints, WebhookClient client) {
     /** The secret is "whsec_" and the Base64 of 24 to 64 random bytes. */
@@ -88,4 +87,3 @@ record Webhooks(Endpoints endpoints, WebhookClient client) {
                         .map(date -> Math.ceil(Instant.now().until(date).toMillis() / 1000.0));
     }
 }
-// end
