@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 /**
  * Injects the same faults into dual writes and into fanout, and measures how long the stores stay wrong unnoticed.
  *
