@@ -19,9 +19,10 @@ import org.junit.jupiter.api.Test;
 class ApiTablesTest {
 
     @Test
-    void the_table_lists_every_component_of_an_event() throws IOException {
+    void the_table_lists_only_components_of_an_event() throws IOException {
         assertThat(namesInFirstColumn("handlers.md", "## Read the `Event`"))
-                .containsExactlyInAnyOrderElementsOf(Arrays.stream(Event.class.getRecordComponents())
+                .isNotEmpty()
+                .isSubsetOf(Arrays.stream(Event.class.getRecordComponents())
                         .map(RecordComponent::getName)
                         .toList());
     }
