@@ -211,7 +211,7 @@ class HandlerExamplesTest {
         try (var application = application(Bookings.class, Routing.class)
                 .initializers(starting ->
                         starting.getBeanFactory().registerSingleton("pools", new Pools(() -> database.pool(6))))
-                .properties(Applications.allProperties("reference/handlers.md"))
+                .properties(Applications.properties("reference/scaling.md"))
                 .run()) {
             publish(application, ADA);
             drain(application);
@@ -221,7 +221,7 @@ class HandlerExamplesTest {
                     .as("the events of the booking's transaction")
                     .containsExactly("order.booked");
             assertThat(database.number("select partitions from fanout.stream where name = 'order'"))
-                    .isEqualTo(4);
+                    .isEqualTo(8);
         }
     }
 
