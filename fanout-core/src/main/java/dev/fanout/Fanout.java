@@ -60,29 +60,36 @@ import org.jspecify.annotations.Nullable;
  *
  * <ul>
  *   <li>An event exists if and only if its transaction committed, and is as durable as that commit.
- *   <li>A handler or queue receives every event published to its stream after its starting position, unless a filter or
+ *   <li>A handler or queue receives every event of its stream after its starting position, unless a filter or
  *       {@code latestOnly()} excludes it, you discard it, or it expires under {@code dropBehind()}. fanout counts each such
  *       event.
  *   <li>Effects written in the delivery's own PostgreSQL transaction happen exactly once. Other effects happen at least
  *       once.
  *   <li>A handler or queue receives one entity's events in commit order, except in a {@code LIFO} or {@code RANDOM} queue,
- *       or when a dead item that later items have passed is requeued.
- *   <li>A handler with one call at a time, on one partition or partitioned by tenant, receives each event after its
- *       tenant's events that had committed before it was appended, and after its transaction's earlier events. That holds
- *       live and in a rebuild. Other entities pass an event that fails, unless the handler joins entities or declares a
- *       strict order.
+ *       or when you requeue a dead job that later jobs have passed.
+ *   <li>A handler with one call at a time receives each event after its tenant's events that had committed before it was
+ *       appended, and after its transaction's earlier events. That applies live and in a rebuild, but not if you split its
+ *       stream by entity into several partitions. Other entities pass an event that fails, unless the handler joins entities
+ *       or declares a strict order.
  *   <li>If such a handler declares a join, no event passes a failing one, unless the handler rejects it or it kills the
- *       process. A transactional handler of several entity types without {@code maxAttempts} does the same within each tenant,
- *       except after a violated foreign key. If another type passes a failed event, the status says so until a rebuild.
+ *       process. A transactional handler of several entity types without {@code maxAttempts} does the same within each
+ *       tenant, except after a violated foreign key. If another type passes a failed event, the status says so until a
+ *       rebuild.
  *   <li>A graceful stop repeats no call that succeeds within its timeout, which is 30 seconds by default.
- *   <li>A process starts no call once another process may have taken over its work.
+ *   <li>A replica starts no call once another replica may have taken over its work.
  *   <li>A crash repeats at most the running calls and about two seconds of finished work.
  *   <li>A transactional handler commits within about 100 ms, or else as soon as its running call returns.
- *   <li>Every failure is retried for about three days, across restarts, unless your code or an operator gives up sooner.
- *       fanout also stops after the event has killed the process five times, after five expired leases of a queue's item,
- *       or if no process has tried the event for seven days. It then keeps the event for a requeue.
- *   <li>A slow or failing handler falls behind alone, and you can query its lag at any time. But while calls hold all
- *       pooled connections except one, other handlers can wait 30 seconds for each connection.
+ *   <li>Every failure of a handler or job is retried for about three days, across restarts, unless your code or an operator
+ *       gives up sooner. fanout also stops after the event has killed the process five times, after five expired leases of a
+ *       job, or if no replica has tried the event for seven days. It then keeps the event for a requeue. Without
+ *       {@code maxAttempts}, the retries do not end during an outage, or while the event blocks its handler.
+ *   <li>A slow or failing handler falls behind alone, and you can query its lag at any time. But while calls use all pooled
+ *       connections except one, other handlers can wait 30 seconds for each connection.
+ *   <li>A timer appends its events exactly once, and never early by the database's clock, unless you cancel or replace it,
+ *       or delete its entity.
+ *   <li>A schedule runs on one replica, and a crash repeats its run. A failing run is retried until the next one is due. One
+ *       late run replaces the missed ones.
+ *   <li>A subscriber is never retried. If it may have missed an event, fanout announces a gap to it.
  * </ul>
  *
  * <p>Thread-safe.
@@ -151,7 +158,8 @@ public final class Fanout<T> implements AutoCloseable {
      * batch's statement are removed. The message is kept for a violated constraint. It loses quoted text, numbers and what
      * follows a colon for an invalid value, a syntax error or an unknown state. That of your {@code RAISE} or {@code
      * ASSERT} is removed, unless fanout's own functions raise its state. The detail and the hint are kept only for a
-     * missing object or privilege, a deadlock, a timeout or a lost connection.
+     * missing object or privilege, a deadlock, a timeout or a lost connection. With another driver, errors of the classes 22
+     * and 23 lose their quoted text, as far as it is recognized.
      *
      * @param failure the exception
      * @return at most 4,000 characters
@@ -422,6 +430,11 @@ public final class Fanout<T> implements AutoCloseable {
      *
      * <p>With the Spring Boot starter, a wait outside a transaction first returns the idle connection of the thread's Hibernate session
      * to the pool. The session keeps its entities, so read the result with a query that selects values.
+     *
+     * <p>The request keeps its connection if the database has a row security policy, if the session's role or {@code search_path} was
+     * set, while a result stream is open, and while it has an advisory lock. HikariCP's {@code schema} sets the {@code search_path},
+     * whereas {@code currentSchema} in the JDBC URL does not. Such waits leave three connections to the handlers, or half of a pool
+     * of fewer than six. With a pool other than HikariCP, five may wait. A further call returns at once.
      *
      * @param child the name of a declared child
      * @param appended the result of the append
