@@ -23,13 +23,11 @@ class ChangingStreamsTest {
         Projection search = event -> Outcome.applied();
         FanoutBuilder<Connection> before = Fanout.builder(PostgresStore.of(database.dataSource()));
         FanoutBuilder<Connection> after = Fanout.builder(PostgresStore.of(database.dataSource()));
-        // snippet: changed-declarations
         before.stream("sales", s -> s.entities("order"));
         before.child("search", c -> c.of("sales").projection(search));
 
         after.stream("sales", s -> s.entities("order", "invoice"));
         after.child("sales-search", c -> c.renamedFrom("search").of("sales").selfGated(search));
-        // end
         try (Fanout<Connection> old = before.build()) {
             String epoch = old.children().list().get(0).epoch();
             try (Fanout<Connection> next = after.build()) {
