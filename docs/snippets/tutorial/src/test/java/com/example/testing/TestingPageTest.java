@@ -105,10 +105,8 @@ class TestingPageTest {
     @Autowired
     FanoutTester fanout;
 
-    // snippet: spring-test-mock
     @MockitoBean
     Mailer mailer;
-    // end
 
     @AfterEach
     void clean() {
