@@ -11,7 +11,6 @@ import dev.fanout.Rate;
 import dev.fanout.RateLimits;
 import dev.fanout.spring.boot.FanoutConsumer;
 import dev.fanout.spring.boot.FanoutEvent;
-import dev.fanout.spring.boot.OnEvent;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
 import org.junit.jupiter.api.Tag;
@@ -25,18 +24,16 @@ class RateLimitsPageTest {
     @FanoutEvent(type = "order.placed", entity = "order", id = "id")
     record OrderPlaced(String id) {}
 
-    // snippet: spring-consumer-rate
-    @FanoutConsumer(queue = "webhooks", stream = "orders", rate = "100/min")
-    // end
     static class Webhooks {
-        @OnEvent
+        // snippet: spring-consumer-rate
+        @FanoutConsumer(value = "webhooks", rate = "100/min")
+        // end
         void send(OrderPlaced order) {}
     }
 
     @Test
     void the_attribute_limits_the_queues_instances(TestDatabase database) {
-        try (var application =
-                Applications.of(database, Webhooks.class).run("--fanout.streams.orders.entities=order")) {
+        try (var application = Applications.of(database, Webhooks.class).run()) {
             RateLimits limits = application.getBean(Fanout.class).rateLimits();
             await().atMost(Applications.PATIENCE).until(() -> !limits.list().isEmpty());
 
