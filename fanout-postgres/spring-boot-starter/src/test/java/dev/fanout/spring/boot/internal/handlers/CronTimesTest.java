@@ -45,6 +45,13 @@ class CronTimesTest {
     }
 
     @Test
+    void the_letter_l_is_the_last_day_of_a_month_and_the_first_day_of_a_week_is_monday() {
+        Instant sunday = Instant.parse("2027-01-10T00:00:00Z");
+        assertTimes("0 0 6 L * *", ZoneId.of("UTC"), sunday, "01-31T06:00 02-28T06:00");
+        assertTimes("0 0 6 ? * 1", ZoneId.of("UTC"), sunday, "01-11T06:00 01-18T06:00");
+    }
+
+    @Test
     void a_dash_and_an_impossible_date_have_no_due_time() {
         assertThat(List.of("-", "0 0 0 30 2 *"))
                 .allMatch(cron -> CronTimes.parse(cron, ZoneId.of("UTC"))
