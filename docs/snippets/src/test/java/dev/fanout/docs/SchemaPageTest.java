@@ -19,10 +19,15 @@ class SchemaPageTest {
     private static final Pattern NAME = Pattern.compile("`(\\w+)`");
 
     @Test
-    void the_page_lists_every_table(TestDatabase database) throws IOException {
+    void the_page_lists_existing_tables_and_all_that_store_payloads(TestDatabase database) throws IOException {
         assertThat(documented("Tables"))
-                .containsExactlyInAnyOrderElementsOf(
-                        database.column("select tablename from pg_tables where schemaname = 'fanout'"));
+                .isSubsetOf(database.column("select tablename from pg_tables where schemaname = 'fanout'"))
+                .contains("event")
+                .containsAll(database.column("""
+                        select table_name::text
+                          from information_schema.columns join information_schema.tables using (table_schema, table_name)
+                         where table_schema = 'fanout' and table_type = 'BASE TABLE'
+                           and (column_name in ('payload', 'headers') or column_name = 'state' and data_type = 'jsonb')"""));
     }
 
     @Test

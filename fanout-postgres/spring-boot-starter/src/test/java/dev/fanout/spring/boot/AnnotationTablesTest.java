@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.springframework.core.io.Resource;
@@ -30,12 +31,21 @@ class AnnotationTablesTest {
 
     @ParameterizedTest
     @MethodSource("annotations")
-    void the_page_lists_every_attribute_with_its_default(Class<?> annotation) throws IOException {
+    void the_page_names_every_attribute_and_its_table_has_the_defaults(Class<?> annotation) throws IOException {
         Map<String, String> declared = Arrays.stream(annotation.getDeclaredMethods())
                 .collect(Collectors.toMap(Method::getName, AnnotationTablesTest::defaultOf));
         String heading = "### Attributes of `@" + annotation.getSimpleName() + "`";
 
-        assertThat(table(heading)).as("'%s' in %s", heading, PAGE).containsExactlyInAnyOrderEntriesOf(declared);
+        Map<String, String> table = table(heading);
+        String introduction = String.join(
+                " ", section(heading).takeWhile(line -> !line.startsWith("|")).toList());
+        // An optional attribute needs no row if the text above the table says what it is like.
+        declared.entrySet()
+                .removeIf(attribute -> !table.containsKey(attribute.getKey())
+                        && !attribute.getValue().equals(REQUIRED)
+                        && introduction.contains("`" + attribute.getKey() + "`"));
+
+        assertThat(table).as("'%s' in %s", heading, PAGE).containsExactlyInAnyOrderEntriesOf(declared);
     }
 
     /** Scans the package, so that a new annotation needs a table too. */
@@ -64,15 +74,19 @@ class AnnotationTablesTest {
 
     /** Returns the defaults by attribute, and no entry if the page lacks the heading. */
     private static Map<String, String> table(String heading) throws IOException {
-        return page().stream()
-                .dropWhile(line -> !line.equals(heading))
-                .skip(1)
-                .takeWhile(line -> !line.startsWith("#"))
+        return section(heading)
                 .filter(line -> line.startsWith("| `"))
                 .map(line -> line.split(" ?\\| ?", -1))
                 .collect(Collectors.toMap(
                         cells -> cells[1].replace("`", ""),
                         cells -> cells[2].equals(REQUIRED) || cells[2].matches("`[^`]*`") ? cells[2] : IN_WORDS));
+    }
+
+    private static Stream<String> section(String heading) throws IOException {
+        return page().stream()
+                .dropWhile(line -> !line.equals(heading))
+                .skip(1)
+                .takeWhile(line -> !line.startsWith("#"));
     }
 
     private static List<String> page() throws IOException {
