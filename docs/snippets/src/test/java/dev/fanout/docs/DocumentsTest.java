@@ -26,6 +26,8 @@ class DocumentsTest {
     void every_link_leads_to_a_file_and_a_heading_that_are_there() throws IOException {
         List<Path> documents = new ArrayList<>(SnippetsTest.documents());
         documents.add(ROOT.resolve("fanout-testkit/benchmarks/README.md"));
+        documents.add(ROOT.resolve("docs/upgrades/older-releases.md"));
+        documents.add(ROOT.resolve("docs/upgrades/postgresql.md"));
         try (Stream<Path> examples = Files.list(ROOT.resolve("docs/examples"))) {
             examples.map(example -> example.resolve("README.md"))
                     .filter(Files::exists)

@@ -49,7 +49,7 @@ class ManualCoverageTest {
                     "alias |mkdir |tar |source |export (PATH|DATABASE_URL=postgres://postgres)",
                     "fanout-postgres/cli/src/test/java/dev/fanout/cli/RunnableJarIT.java"),
             new Entry(
-                    "docs/reference/restore.md",
+                    "docs/upgrades/postgresql.md",
                     "psql |pg_dump |pg_upgrade ",
                     "fanout-postgres/tests/src/test/java/dev/fanout/postgres/tests/cutover/ManualSteps.java"),
             new Entry(
@@ -104,7 +104,7 @@ class ManualCoverageTest {
 
     @Test
     void no_step_is_added_to_those_that_the_upgrade_test_selects_by_number() throws IOException {
-        assertThat(commands(new Entry("docs/reference/restore.md", "psql |pg_", "")))
+        assertThat(commands(new Entry("docs/upgrades/postgresql.md", "psql |pg_", "")))
                 .as("run a new step in PostgresUpgradeTest, and then change this number")
                 .hasSize(11);
     }

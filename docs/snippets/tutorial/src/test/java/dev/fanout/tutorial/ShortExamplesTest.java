@@ -144,7 +144,7 @@ class ShortExamplesTest {
         String definitions = "select indexdef from pg_indexes where schemaname = 'fanout' order by 1";
         List<String> migrated = database.column(definitions);
         List<MatchResult> statements = Pattern.compile("create index concurrently if not exists (\\w+)[^;]+")
-                .matcher(Files.readString(Path.of("../../reference/upgrading.md")))
+                .matcher(Files.readString(Path.of("../../upgrades/older-releases.md")))
                 .results()
                 .toList();
 

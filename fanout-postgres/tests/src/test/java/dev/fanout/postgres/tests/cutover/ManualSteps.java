@@ -23,7 +23,7 @@ import org.awaitility.Awaitility;
 /** Runs the shell commands of the numbered steps in one section of the manual's page. */
 final class ManualSteps {
 
-    private static final Path PAGE = Path.of("../../docs/reference/restore.md");
+    private static final Path PAGE = Path.of("../../docs/upgrades/postgresql.md");
     private static final Pattern COMMANDS = Pattern.compile("(?s)```sh\n(.*?)```");
 
     private final List<String> steps;
