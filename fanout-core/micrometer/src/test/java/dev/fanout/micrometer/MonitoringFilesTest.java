@@ -28,7 +28,7 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Compares the alert rules, the dashboard and the manual's table with a real scrape. */
+/** Compares the alert rules, the dashboard, the manual's tables and the Javadoc's list with a real scrape. */
 @FanoutTest
 @Tag("long")
 class MonitoringFilesTest {
@@ -57,7 +57,8 @@ class MonitoringFilesTest {
         assertThat(find("(?s)(\"expr\":.*?\"legendFormat\":[^\\n]*|label_values[^\\n]*)", dashboard))
                 .hasSizeGreaterThan(10)
                 .allSatisfy(query -> assertThat(problems(query, scrape)).isEmpty());
-        assertThat(find("(?m)^\\| `" + METRIC, manual))
+        String javadoc = Files.readString(Path.of("src/main/java/dev/fanout/micrometer/FanoutMetrics.java"));
+        assertThat(find("(?m)(?:^\\| `|\\{@code )" + METRIC, manual + javadoc))
                 .containsExactlyInAnyOrderElementsOf(find("(?m)^# TYPE (\\w+)(?<!_max) ", scrape));
     }
 

@@ -18,7 +18,7 @@ import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Runs the examples of monitoring.md that use the {@link Inspector}. */
+/** Queries an entity's progress and reads a stream with the {@link Inspector}, which monitoring.md introduces. */
 @FanoutTest
 @Tag("long")
 class InspectorPageTest {
@@ -38,14 +38,10 @@ class InspectorPageTest {
             publish(application, new OrderPlaced("7"));
             Drained.await(fanout, PATIENCE);
 
-            // snippet: inspect-deliveries
             List<Inspector.Delivery> deliveries = fanout.inspect().deliveries(EntityRef.of("order", "7"));
-            // end
             assertThat(deliveries).containsExactly(new Inspector.Delivery("mail", 1, Inspector.Delivery.State.APPLIED));
 
-            // snippet: inspect-tail
             Inspector.Tail latest = fanout.inspect().tail("order", "", 20);
-            // end
             assertThat(latest.records())
                     .extracting(one -> one.event().entity().id())
                     .containsExactly("7");

@@ -99,6 +99,9 @@ class FirstFailureLogTest {
                 .filteredOn(line -> line.getLevel().isGreaterOrEqual(Level.WARN)
                         && line.getThreadName().equals(Thread.currentThread().getName()))
                 .singleElement()
+                // monitoring.md names these loggers.
+                .satisfies(line -> assertThat(line.getLoggerName())
+                        .startsWith("dev.fanout.internal." + (kind.equals("queue") ? "consumer." : "cursor.")))
                 .asString()
                 .contains("order/7", "no address");
     }
