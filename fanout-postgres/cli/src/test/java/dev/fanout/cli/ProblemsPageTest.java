@@ -18,9 +18,9 @@ class ProblemsPageTest {
 
     /** The kind that starts each section. The page follows the order of the catalogue. */
     private static final Map<ProblemKind, String> SECTIONS = Map.of(
-            ProblemKind.NO_NODES, "Nodes and the relay",
+            ProblemKind.NO_NODES, "Replicas and the relay",
             ProblemKind.UNOWNED, "Delivery",
-            ProblemKind.LOST_RECORDS, "Incomplete stores and rebuilds",
+            ProblemKind.LOST_RECORDS, "Incomplete data and rebuilds",
             ProblemKind.DEAD_QUEUE_ITEMS, "Queues",
             ProblemKind.TIMER_REFUSED, "Timers and subscriptions",
             ProblemKind.AUDIT_FINDINGS, "Audits",
@@ -48,16 +48,33 @@ class ProblemsPageTest {
                         assertThat(kind.description()).as(kind.id()).matches("(?s)[A-Z`].+\\.\\sRemedy: .+\\.\\s*"));
     }
 
+    /** The console shows an entry without the manual's glossary. Kafka's partitions are the operator's own term. */
+    @Test
+    void no_entry_uses_a_term_of_the_engine_that_it_does_not_explain() {
+        assertThat(ProblemKind.values())
+                .filteredOn(kind -> kind != ProblemKind.PARKED_EVENTS && kind != ProblemKind.KAFKA_PARTITIONS_ADDED)
+                .allSatisfy(kind -> assertThat(kind.description().replaceAll("`[^`]*`|]\\([^)]*\\)", ""))
+                        .as(kind.id())
+                        .doesNotContainPattern("(?i)\\b(park|join|partition|gauge|child)"));
+    }
+
     private static String entries() {
         StringBuilder text = new StringBuilder();
         for (ProblemKind kind : ProblemKind.values()) {
             if (SECTIONS.containsKey(kind)) {
                 text.append("## ").append(SECTIONS.get(kind)).append("\n\n");
             }
-            String description = kind.description().strip().replace('\n', ' ').replace("Remedy:", "**Remedy:**");
+            String description = markdown(kind.description()).replace("Remedy:", "**Remedy:**");
             text.append("### `%s`\n\n%s. %s\n\n".formatted(kind.id(), severity(kind), description));
         }
         return text.toString();
+    }
+
+    /** A description without a list is one paragraph. Otherwise blank lines surround each list. */
+    private static String markdown(String description) {
+        return description.contains("\n- ")
+                ? description.replaceAll("(?m)^(?!- )(.+)\n(?=- )", "$1\n\n").replace("\nRemedy:", "\n\nRemedy:")
+                : description.replace('\n', ' ');
     }
 
     private static String severity(ProblemKind kind) {
