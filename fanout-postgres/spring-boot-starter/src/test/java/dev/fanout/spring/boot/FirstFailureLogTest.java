@@ -99,11 +99,17 @@ class FirstFailureLogTest {
                 .filteredOn(line -> line.getLevel().isGreaterOrEqual(Level.WARN)
                         && line.getThreadName().equals(Thread.currentThread().getName()))
                 .singleElement()
-                // monitoring.md names these loggers.
-                .satisfies(line -> assertThat(line.getLoggerName())
-                        .startsWith("dev.fanout.internal." + (kind.equals("queue") ? "consumer." : "cursor.")))
+                .satisfies(line -> assertThat(line.getLoggerName()).startsWith(documentedLogger(kind, mdcKey)))
                 .asString()
                 .contains("order/7", "no address");
+    }
+
+    /** Returns the logger that monitoring.md names for this failure. */
+    private static String documentedLogger(String kind, String mdcKey) {
+        if (!mdcKey.startsWith("fanout.")) {
+            return "dev.fanout.internal.append.FanoutInterceptorChain";
+        }
+        return kind.equals("queue") ? "dev.fanout.internal.consumer." : "dev.fanout.internal.cursor.";
     }
 
     private ChildSpec<MemoryTransaction> declare(String kind, ChildSpec<MemoryTransaction> child) {
