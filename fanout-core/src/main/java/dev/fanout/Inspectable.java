@@ -8,8 +8,8 @@ import java.util.Optional;
  * Lets fanout compare two generations of a projection's store, which a {@linkplain Rebuilds.Option#DRILL drill}
  * requires. A warning names the first 20 entities that differ.
  *
- * <p>A drill skips parked entities, and entities that are older than the child, unless it has been rebuilt. It also skips
- * entities whose events are still being delivered, and logs their number.
+ * <p>A drill skips parked entities, and entities that are older than the child, unless it has been rebuilt. It also
+ * skips entities whose events are still being delivered, and logs their number.
  *
  * @param <P> the projection type, as for {@link Generations}
  */

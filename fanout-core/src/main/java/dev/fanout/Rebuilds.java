@@ -34,14 +34,15 @@ public interface Rebuilds<T> {
         /**
          * Rebuilds blue/green: backfills a new generation while the active one serves reads. The projection must
          * implement {@link Generations}. The child does not switch to a generation that lacks events of the active one
-         * because they were parked, discarded or lost, unless {@linkplain Rebuilds#forceSwitch forced}. Events that only the
-         * active one has parked block the switch only if fanout has seen the handler append during this rebuild, or has seen a
-         * handler that is not self-gated schedule or cancel a timer.
+         * because they were parked, discarded or lost, unless {@linkplain Rebuilds#forceSwitch forced}. Events that
+         * only the active one has parked block the switch only if fanout has seen the handler append during this
+         * rebuild, or has seen a handler that is not self-gated schedule or cancel a timer.
          *
-         * <p>A Spring handler's tables are copied with their indexes, constraints and grants into a schema {@code fanout_copy_*},
-         * which comes first in the {@code search_path} of the transactions that fill it. Lists, {@code concurrency} and {@code
-         * REQUIRES_NEW} on the handler itself work there. A copy gets its table's changed grants when it has caught up. A failed
-         * switch changes nothing. The copies are dropped about one lease after the switch, or later if {@code pg_dump} is running.
+         * <p>A Spring handler's tables are copied with their indexes, constraints and grants into a schema
+         * {@code fanout_copy_*}, which comes first in the {@code search_path} of the transactions that fill it. Lists,
+         * {@code concurrency} and {@code REQUIRES_NEW} on the handler itself work there. A copy gets its table's
+         * changed grants when it has caught up. A failed switch changes nothing. The copies are dropped about one lease
+         * after the switch, or later if {@code pg_dump} is running.
          */
         BESIDE,
         /**
@@ -184,8 +185,9 @@ public interface Rebuilds<T> {
      * transaction commits a few hundred events together with the position in the table. After a crash, call this method
      * again to resume.
      *
-     * <p>Each transaction locks 500 rows and then their entities. It can therefore deadlock with a request that appends before it
-     * updates its row, or that updates several rows in another order.
+     * <p>A transaction reads up to 500 rows, which the {@link Baseline} locks, and then locks their entities. It can
+     * therefore deadlock with a request that appends before it updates its row, or that updates several rows in another
+     * order.
      *
      * @param name the name under which the import's position is stored
      * @param rows reads the table

@@ -76,10 +76,11 @@ public final class AuditQuery {
      * time or a sequence, unless the event has a field of that name. fanout cannot recognize that a delivery wrote the row
      * on another server, or under a savepoint.
      *
-     * <p>An excess row is deleted, without a tombstone. The projection is also called if the table rejects the direct write. The
-     * calls of a transactional projection are rolled back, and only the audited row is kept. Any other projection is called only
-     * if the event has the whole state, and appends to the entity wait meanwhile. The row's counters then keep their values, and
-     * a row with counters is not repaired if it has missed events or has no version column.
+     * <p>An excess row is deleted, without a tombstone. The projection is also called if the table rejects the direct
+     * write. The calls of a transactional projection are rolled back, and only the audited row is kept. Any other
+     * projection is called only if the event has the whole state or yields the expected content. Appends to the entity
+     * wait meanwhile. The row's counters then keep their values, and a row with counters is not repaired if it has
+     * missed events or has no version column.
      *
      * @param dataSource the database's primary
      * @param entityType the type of the entities whose ids the rows have

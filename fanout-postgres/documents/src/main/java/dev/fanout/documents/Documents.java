@@ -66,9 +66,9 @@ import org.jspecify.annotations.Nullable;
  * <p>A document is an entity whose type is the definition's name. Each event has the type {@code <name>.saved} and the
  * whole document as its payload, or is a tombstone of type {@code <name>.deleted}.
  *
- * <p>A child or queue instance with a filter mirrors the documents that match. If it has received a document, and the filter
- * rejects a later event of it, it receives such a tombstone instead, with that event's version and id, a null payload and no
- * headers. {@link #partialChildren} do not.
+ * <p>A child or queue instance with a filter mirrors the documents that match. If it has received a document, and the
+ * filter rejects a later event of it, it receives such a tombstone instead, with that event's version and id, a null
+ * payload and no headers. {@link #partialChildren} do not.
  *
  * <p>Declare the query's functions {@code stable}. With a volatile one, PostgreSQL computes every document to list the ids.
  * An id such as {@code 'parcel-' || id} loads through its key if the outermost {@code select} computes it and the node's
@@ -344,13 +344,13 @@ public final class Documents {
      * Names children that need not mirror the documents, such as one that only sends notifications. fanout does not backfill
      * them, and does not warn that they lack earlier documents. They receive only what their filter accepts, and no deletion
      * when a document leaves it. Any other child with a method for {@code <name>.saved} needs one for {@code <name>.deleted},
-     * or the start is refused.
+     * or the start is refused. Also name a child here whose filter function selects only deletions.
      *
-     * <p>Any other self-gated child is backfilled, unless the stream has a history window. A rebuild replaces the backfill.
-     * If you cancel it, {@link DocumentStream#awaitApplied} times out until you rebuild the child. If it has a
-     * document, it receives its real deletion whatever its filter says, and a filter whose types exclude {@code <name>.saved}
-     * receives only real deletions. An audit accepts a partial child's stale documents. The backfill is a rebuild that skips
-     * {@code reset()} and affects no other child. Also name a child here whose filter function selects only deletions.
+     * <p>Any other self-gated child is backfilled, unless the stream has a history window. The backfill is a rebuild
+     * that skips {@code reset()} and affects no other child. A rebuild that you start replaces it. If you cancel it,
+     * {@link DocumentStream#awaitApplied} times out until you rebuild the child. If it has a document, it receives its
+     * real deletion whatever its filter says, and a filter whose types exclude {@code <name>.saved} receives only real
+     * deletions. An audit accepts a partial child's stale documents.
      *
      * @param children children of the documents' stream, or of a stream below it, in any process
      * @return the definition
@@ -408,9 +408,10 @@ public final class Documents {
      * {@code current_setting('app.tenant', true) is null or ...}. If a view's owner is filtered, the node's role needs
      * {@code SELECT} on the table and the same policies, or fanout cannot test them and stops.
      *
-     * <p>A table's owner sees all rows unless the table has {@code FORCE}. A view reads as its owner unless it has {@code
-     * security_invoker}. A loader gets the advice if a table in its id query, {@code table} or {@code unwatched} has row-level
-     * security. After you change the rights of its own connection's role, restart, because PostgreSQL caches the policies in plans.
+     * <p>A table's owner sees all rows unless the table has {@code FORCE}. A view reads as its owner unless it has
+     * {@code security_invoker}. Without this option, a loader gets the advice if a table in its id query,
+     * {@code table(..)} or {@code unwatched(..)} has row-level security. After you change the rights of its own
+     * connection's role, restart the application, because PostgreSQL caches the policies in plans.
      *
      * @return the definition
      */

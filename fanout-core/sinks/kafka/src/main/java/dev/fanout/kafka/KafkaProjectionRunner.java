@@ -314,8 +314,8 @@ public final class KafkaProjectionRunner implements AutoCloseable {
          * Kafka's {@code kafka_dlt-original-*} and {@code kafka_dlt-exception-*} headers. Those and the log omit the values
          * in SQL errors and in Jackson's messages.
          *
-         * <p>A copy keeps the key, value and headers. To retry dead letters, fix the cause and run the projection on this topic,
-         * in another group.
+         * <p>A copy keeps the key, value and headers. To retry dead letters, fix the cause and run the projection on
+         * this topic, in another group.
          *
          * @param name an existing topic; by default there is none, and such a record blocks its partition
          * @return this builder

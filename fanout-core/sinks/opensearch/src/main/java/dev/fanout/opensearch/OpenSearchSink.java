@@ -45,12 +45,14 @@ import org.opensearch.client.opensearch.OpenSearchClient;
  * fit it to an existing system.
  *
  * <p>The first database that uses the index owns it. The child of another database writes nothing, and shows the error
- * {@code foreign_store}, unless both declare {@link Builder#shared}. fanout checks the owner before a child's first write and
- * then every 5 seconds, so a new owner waits 6 seconds before it writes. The owner stays after a failover, a point-in-time recovery
- * or an emptied index. So does a dump restored under the same name in the same cluster, unless the server hides its cluster's id.
+ * {@code foreign_store}, unless both declare {@link Builder#shared}. fanout checks the owner before a child's first
+ * write and then every 5 seconds. After a takeover, the new owner therefore waits 6 seconds before it writes. The owner
+ * stays after a failover, a point-in-time recovery or an emptied index. So does a dump restored under the same name in
+ * the same cluster, unless the server hides its cluster's id.
  *
- * <p>If the index of a Spring Boot test has an old mapping or another run's documents, fanout replaces it when a context starts on
- * a new database. A cached context rebuilds it before its next test, and so does {@code awaitCaughtUp}.
+ * <p>If the index of a Spring Boot test has an old mapping or another run's documents, fanout replaces it when a
+ * context starts on a new database. A cached context rebuilds it before its next test, and so does
+ * {@code awaitCaughtUp}.
  *
  * <p>A read first waits for the shards of an index that is less than 30 seconds old, up to the request timeout.
  *

@@ -14,7 +14,7 @@ enum Approach {
     SHADOW("Dual writes, shadow audit"),
     /** Sends the same commands from a projection. Its signal is a new failure or a lag in the status. */
     PLAIN("fanout, plain"),
-    /** Uses {@code RedisSink} with {@code latestOnly}, and an audit against the table, without repair. */
+    /** Uses {@code RedisSink} with {@code latestOnly}, and an audit without repair. Its findings are signals too. */
     GATED("fanout, self-gated, audit"),
     /** Shows what version checks achieve without an outbox. It writes absolute counts, and refuses older versions. */
     VERSIONED("Control: versioned dual writes");

@@ -9,7 +9,7 @@ enum Failure {
     INVERSION("Order inversion"),
     /** The proxy loses the reply to 40 % of the increments, independently per store. Redis has executed them. */
     DROPPED_REPLY("Reply dropped"),
-    /** The proxy loses all requests to a store for half of the time with faults. The stores' cuts overlap. */
+    /** The proxy loses all requests to a store, for 4 s in the full run. The stores' cuts overlap. */
     CUT("Network cut"),
     /** No injected fault explains the divergence. An overloaded machine causes these. */
     NONE("No injected fault");

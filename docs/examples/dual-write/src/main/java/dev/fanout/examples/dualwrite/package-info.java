@@ -32,10 +32,11 @@
  *
  * <h2>Model</h2>
  *
- * <p>Exposure = write rate × P(at least one derived write fails) × time to detection. The program takes the probability
- * p that a write diverges, and the mean time until a signal, a healing write or the end, from the table with one store.
- * For n stores it assumes 1 - (1 - p)^n. So the model agrees with one store by construction, and predicts two and
- * three. It overestimates when stores fail together, as in a kill.
+ * <p>The exposure is the average number of entities that are wrong without a signal. In the model, exposure = write
+ * rate × P(at least one derived write fails) × time to detection. The program takes the probability p that a write
+ * diverges, and the mean time until a signal, a healing write or the end, from the table with one store. For n stores
+ * it assumes 1 - (1 - p)^n. So the model agrees with one store by construction, and predicts two and three. It
+ * overestimates when stores fail together, as in a kill.
  *
  * <h2>Limits</h2>
  *
@@ -45,8 +46,8 @@
  *   <li>The tables have a few hundred rows, so a pass takes seconds. With a large table, what the check of recent
  *       changes misses, such as a lost delete, waits for a longer pass.
  *   <li>PostgreSQL runs without {@code fsync}, and Redis without persistence. Neither is killed.
- *   <li>An overloaded machine can delay a write by over a second. That counts as the failure of its phase, except in the
- *       phase of inversions, where it shows as "No injected fault".
+ *   <li>An overloaded machine can delay a write by over a second. That counts as the failure of its phase, except in
+ *       the phase of inversions, where it shows as "No injected fault".
  *   <li>With a few dozen detections, p99 is the maximum.
  * </ul>
  */
