@@ -67,10 +67,10 @@ import org.jspecify.annotations.Nullable;
  *       once.
  *   <li>A handler or queue receives one entity's events in commit order, except in a {@code LIFO} or {@code RANDOM} queue,
  *       or when you requeue a dead job that later jobs have passed.
- *   <li>A handler with one call at a time receives each event after its tenant's events that had committed before it was
- *       appended, and after its transaction's earlier events. That applies live and in a rebuild, but not if you split its
- *       stream by entity into several partitions. Other entities pass an event that fails, unless the handler joins entities
- *       or declares a strict order.
+ *   <li>A handler with one call at a time receives each event after its tenant's events that had committed before it
+ *       was appended, and after its transaction's earlier events. That applies live and in a rebuild, but not if you
+ *       split its stream by entity into several partitions. Other entities pass an event that fails, unless the handler
+ *       joins entities or declares a strict order.
  *   <li>If such a handler declares a join, no event passes a failing one, unless the handler rejects it or it kills the
  *       process. A transactional handler of several entity types without {@code maxAttempts} does the same within each
  *       tenant, except after a violated foreign key. If another type passes a failed event, the status says so until a
@@ -79,17 +79,20 @@ import org.jspecify.annotations.Nullable;
  *   <li>A replica starts no call once another replica may have taken over its work.
  *   <li>A crash repeats at most the running calls and about two seconds of finished work.
  *   <li>A transactional handler commits within about 100 ms, or else as soon as its running call returns.
- *   <li>Every failure of a handler or job is retried for about three days, across restarts, unless your code or an operator
- *       gives up sooner. fanout also stops after the event has killed the process five times, after five expired leases of a
- *       job, or if no replica has tried the event for seven days. It then keeps the event for a requeue. Without
- *       {@code maxAttempts}, the retries do not end during an outage, or while the event blocks its handler.
- *   <li>A slow or failing handler falls behind alone, and you can query its lag at any time. But while calls use all pooled
- *       connections except one, other handlers can wait 30 seconds for each connection.
- *   <li>A timer appends its events exactly once, and never early by the database's clock, unless you cancel or replace it,
- *       or delete its entity.
- *   <li>A schedule runs on one replica, and a crash repeats its run. A failing run is retried until the next one is due. One
- *       late run replaces the missed ones.
- *   <li>A subscriber is never retried. If it may have missed an event, fanout announces a gap to it.
+ *   <li>Every failure of a handler or job is retried for about three days, across restarts, unless your code or an
+ *       operator gives up sooner. fanout also stops after the event has killed the process five times, after five
+ *       expired leases of a job, or if no replica has tried the event for seven days. It then keeps the event for a
+ *       requeue. Without {@code maxAttempts}, the retries do not end during an outage, or while the event blocks its
+ *       handler.
+ *   <li>A slow or failing handler falls behind alone, and you can query its lag at any time. But while calls use all
+ *       pooled connections except one, other handlers can wait 30 seconds for each connection.
+ *   <li>A timer appends its events exactly once, and never early by the database's clock, unless you cancel or replace
+ *       it, or delete or erase its entity.
+ *   <li>Each run of a schedule happens on one replica. A run that fails or crashes is repeated until the next one is
+ *       due, or until five of its leases have expired. One late run replaces the missed ones.
+ *   <li>A subscriber is never retried. If it may have missed an event, fanout announces a gap to it. No gap follows an
+ *       event that you discard before it is forwarded to the stream, or that a database crash loses while the
+ *       database's clock is set back.
  * </ul>
  *
  * <p>Thread-safe.
@@ -154,12 +157,12 @@ public final class Fanout<T> implements AutoCloseable {
      * with the root cause. The cause chain and the first frames of application code follow. Values in Jackson's messages
      * and in SQL errors are removed; control characters are not escaped.
      *
-     * <p>Of a PostgreSQL error, the SQLSTATE and the names of the table, column and constraint are kept. The context and a
-     * batch's statement are removed. The message is kept for a violated constraint. It loses quoted text, numbers and what
-     * follows a colon for an invalid value, a syntax error or an unknown state. That of your {@code RAISE} or {@code
-     * ASSERT} is removed, unless fanout's own functions raise its state. The detail and the hint are kept only for a
-     * missing object or privilege, a deadlock, a timeout or a lost connection. With another driver, errors of the classes 22
-     * and 23 lose their quoted text, as far as it is recognized.
+     * <p>Of a PostgreSQL error, the SQLSTATE and the names of the table, column and constraint are kept. The context
+     * and a batch's statement are removed. The message is kept for a violated constraint. It loses quoted text, numbers
+     * and what follows a colon for an invalid value, a syntax error or an unknown state. That of your {@code RAISE} or
+     * {@code ASSERT} is removed, unless fanout's own functions raise its state. The detail and the hint are kept only
+     * for a missing object or privilege, a deadlock, a timeout or a lost connection. With another driver, errors of the
+     * classes 22 and 23 lose their quoted text, as far as it is recognized.
      *
      * @param failure the exception
      * @return at most 4,000 characters
@@ -431,10 +434,11 @@ public final class Fanout<T> implements AutoCloseable {
      * <p>With the Spring Boot starter, a wait outside a transaction first returns the idle connection of the thread's Hibernate session
      * to the pool. The session keeps its entities, so read the result with a query that selects values.
      *
-     * <p>The request keeps its connection if the database has a row security policy, if the session's role or {@code search_path} was
-     * set, while a result stream is open, and while it has an advisory lock. HikariCP's {@code schema} sets the {@code search_path},
-     * whereas {@code currentSchema} in the JDBC URL does not. Such waits leave three connections to the handlers, or half of a pool
-     * of fewer than six. With a pool other than HikariCP, five may wait. A further call returns at once.
+     * <p>The request keeps its connection if the database has a row security policy, if the session's role or
+     * {@code search_path} was set, while a result stream is open, and while it has an advisory lock. HikariCP's
+     * {@code schema} sets the {@code search_path}, whereas {@code currentSchema} in the JDBC URL does not. Such waits
+     * leave three connections to the handlers, or half of a pool of fewer than six. With a pool other than HikariCP,
+     * five may wait. A further call returns at once.
      *
      * @param child the name of a declared child
      * @param appended the result of the append

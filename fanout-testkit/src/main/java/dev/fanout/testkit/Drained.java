@@ -18,10 +18,11 @@ import org.junit.jupiter.api.function.Executable;
 /**
  * Leaves an engine with nothing to deliver: waits until its children have processed all events, or deletes the events.
  *
- * <p>fanout accepts emptied tables without {@code data_lost}, and starts on a schema-only dump, only if the system property {@code
- * dev.fanout.test} is {@code true}. The test starter, the testkit's servers and the first call of this class set it. Set it yourself
- * if you use none of these, if a test cleans its own database before it calls this class, or in a JVM that your test starts. Use
- * {@code -Ddev.fanout.test=true} or Surefire's {@code systemPropertyVariables}, because Spring's property files do not set it.
+ * <p>fanout accepts emptied tables without {@code data_lost}, and starts on a schema-only dump, only if the system
+ * property {@code dev.fanout.test} is {@code true}. The test starter, the testkit's servers and the first call of this
+ * class set it. Set it yourself if you use none of these, if a test cleans its own database before it calls this class,
+ * or in a JVM that your test starts. Use {@code -Ddev.fanout.test=true} or Surefire's {@code systemPropertyVariables},
+ * because Spring's property files do not set it.
  */
 public final class Drained {
 
@@ -34,8 +35,8 @@ public final class Drained {
     private Drained() {}
 
     /**
-     * Waits until an engine is drained, and refreshes its search indexes. It does not wait for a queue's consumer, nor for the
-     * backfill and refreshes of documents.
+     * Waits until an engine is drained, and refreshes its search indexes. It does not wait for a queue's consumer, for
+     * an instance that is catching up, or for the backfill and refreshes of documents.
      *
      * @param fanout the engine; all children that it declares are checked, on whichever node they run
      * @param timeout the maximum time to wait

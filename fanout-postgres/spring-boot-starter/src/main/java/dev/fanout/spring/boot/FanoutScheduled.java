@@ -26,7 +26,7 @@ public @interface FanoutScheduled {
     /** {@return the name under which the schedule is stored, unique among all services on the database} */
     String name();
 
-    /** {@return a Spring cron expression with six fields, or {@code -} to switch the schedule off; give all replicas the same} */
+    /** {@return a six-field Spring cron expression, or {@code -} to switch it off; give all replicas the same} */
     String cron();
 
     /** {@return the time zone of the expression, or empty for the JVM's} */

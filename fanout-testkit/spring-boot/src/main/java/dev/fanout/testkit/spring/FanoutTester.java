@@ -32,9 +32,9 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  * spring.test.context.cache.pause} is {@code never}. A consumer that you start with {@code Queue.consume} runs until you close it.
  * A {@code @Nested} class with its own context pauses the handlers and consumers of the outer one, but not its subscribers.
  *
- * <p>Classes that run in parallel keep their contexts running, so give each context its own database, and do not reset one that another
- * running test uses. A class whose {@code @TestExecutionListeners} replaces the defaults pauses nothing, so set {@code mergeMode =
- * MERGE_WITH_DEFAULTS}.
+ * <p>Classes that run in parallel keep their contexts running, so give each context its own database, and do not reset
+ * one that another running test uses. A class whose {@code @TestExecutionListeners} replaces the defaults pauses
+ * nothing, so set {@code mergeMode = MERGE_WITH_DEFAULTS}.
  */
 public final class FanoutTester {
 
