@@ -51,6 +51,8 @@ public enum ProblemKind {
             A handler or a queue's jobs keep failing. The problem shows the root exception.
             - The system that your code calls may be down, or the code may fail for a single event.
             - A cause that begins with `starved:` means that every job of the queue fails.
+            - While other events succeed, the status shows `late` or `parked_events` instead, unless a call hangs or the
+            event blocks its tenant.
             Remedy: Fix the cause. fanout retries by itself, and may let other entities pass an event that keeps failing.
             - With `maxAttempts`, the problem stays until a call succeeds or you resolve it.
             - If the event needs earlier events that the handler lacks, rebuild the handler. A refusal says which event to give up first."""),
@@ -58,8 +60,9 @@ public enum ProblemKind {
             A handler fails with an exception that points to the code or the event, such as a `NullPointerException`, a value too long for
             its column or an optimistic-lock conflict.
             Remedy: Fix the handler or its filter. fanout retries by itself, and may let other entities pass the failing event.
-            - If the handler [reads what other entities' events wrote](guarantees.md#when-an-earlier-event-fails), all later events, or
-            those of that tenant, wait until the event succeeds or you give it up. If fanout assumes that wrongly, declare `joins(false)`.
+            - If you declare or fanout infers that the handler [reads what other entities' events
+            wrote](guarantees.md#when-an-earlier-event-fails), all later events, or those of that tenant, wait until the
+            event succeeds or you give it up. If fanout infers that wrongly, declare `joins(false)`.
             - If the event has arrived before the one that creates its parent row, let the handler insert the missing row."""),
     STUCK(Rule.ERROR, "Nothing is lost.", """
             The backlog does not fall, because the handler hangs or is too slow. The cause names a recent failure, if any.
@@ -88,13 +91,13 @@ public enum ProblemKind {
     ORDER_NOT_STRICT(Rule.WARNING, "Nothing is lost; data may be wrong.", """
             Events can pass each other, although the handler asks for a [strict order](guarantees.md#keep-a-strict-order).
             Remedy: Remove the cause, and then rebuild the handler.
-            - If `fanout repartition` has split its stream into parallel parts, set their number back to 1.
+            - If its stream is split by entity, run `fanout repartition STREAM 1`.
             - If an entity failed before the handler had the option, run `fanout parked requeue`."""),
     ORDER_BROKEN(Rule.WARNING, "Nothing is lost; data may be wrong.", """
             A read model that combines several entities may be wrong, because an event [passed one of another entity
             type](guarantees.md#when-an-earlier-event-fails), or `fanout repartition` gave up a strict order. The cause names the first such
             event.
-            Remedy: Fix the failure, and rebuild the handler. To prevent it, declare one of these:
+            Remedy: Fix the failure, and rebuild the handler. Also declare one of these:
             - `joins(true)`, so that later events also wait for one that violates a foreign key.
             - `strictOrder`, so that no event passes another.
             - `joins(false)`, if the handler never reads what another entity's event wrote."""),
@@ -166,7 +169,8 @@ public enum ProblemKind {
     FOREIGN_STORE(Rule.ERROR, "Data there may be lost.", """
             A handler writes nothing and keeps its position, because [another database owns](opensearch.md#environments-and-tests) its index
             or Redis keys. Or several databases wrote there before fanout was upgraded, and all still do.
-            Remedy: Give each environment its own: `fanout.index-prefix` for OpenSearch, another sink name or server for Redis.
+            Remedy: Give each environment its own index or keys: `fanout.index-prefix` for OpenSearch, another sink name
+            or server for Redis.
             - Only if this database has replaced the owner, run `fanout upgraded`, `fanout restored` or `fanout rebuild NAME --force`. They
             overwrite the owner's data.
             - For shards, or a database per tenant, declare `shared()`."""),
@@ -202,7 +206,8 @@ public enum ProblemKind {
             Remedy: [Requeue, cancel or force the switch](rebuild.md#when-the-switch-is-blocked)."""),
     DEAD_QUEUE_ITEMS(Rule.ERROR, "No dead item is lost.", """
             Jobs are dead, which means that fanout has stopped retrying them, or they are requeued and have not succeeded yet. In a FIFO
-            queue, a job whose retries have ended blocks its entity's later jobs.
+            queue, a job whose retries have ended blocks its entity's later jobs. A [retry
+            schedule](failures.md#retry-on-a-schedule) requeues some dead jobs by itself.
             Remedy: Run `fanout queue dead`, fix the cause, and requeue or discard."""),
     UNCONSUMED_QUEUE(Rule.WARNING, "Nothing is lost.", """
             Jobs accumulate, because a queue's instance has had no consumer for 5 minutes. With `backOffByInstance`, it may instead be
@@ -216,6 +221,7 @@ public enum ProblemKind {
             `@FanoutConsumer("name")`, but is one replica's concurrency with `queue`."""),
     QUEUE_ITEMS_STALLED(Rule.WARNING, "Nothing is lost.", """
             A job keeps returning: it was delivered three times, and is 30 s old with a failure or 5 minutes old without one.
+            Or a schedule's run has failed in the last minute.
             Remedy: Fix the cause, or return `Outcome.park` to end its retries. Only if losing the job is acceptable, [give it
             up](recovery.md#requeue-or-discard-parked-events) with `fanout parked discard QUEUE TYPE ID --event-version N`."""),
     QUEUE_INSTANCES_FAILING(Rule.WARNING, "Nothing is lost.", """
