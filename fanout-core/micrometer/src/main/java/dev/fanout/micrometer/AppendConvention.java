@@ -13,10 +13,10 @@ import java.util.List;
  * conventions. To change names or keys, register a subclass with the {@code ObservationRegistry}; in Spring Boot, declare
  * it as a bean.
  *
- * <p>The keys are {@code messaging.system} (fanout), {@code messaging.operation.name} and {@code messaging.operation.type}
- * (send), and {@code messaging.destination.name}: the stream, "multiple", or "none" if the append failed or is history only.
- * Where they apply, a span also has {@code messaging.message.id}, {@code fanout.entity}, {@code fanout.event.type},
- * {@code messaging.batch.message_count} and {@code error.type}.
+ * <p>The keys are {@code messaging.system} (fanout), {@code messaging.operation.name} and
+ * {@code messaging.operation.type} (send), and {@code messaging.destination.name}: the stream, "multiple", or "none" if
+ * the append failed or is history only. Where they apply, a span also has {@code messaging.message.id},
+ * {@code fanout.entity}, {@code fanout.event.type}, {@code messaging.batch.message_count} and {@code error.type}.
  */
 public class AppendConvention implements GlobalObservationConvention<AppendContext> {
 

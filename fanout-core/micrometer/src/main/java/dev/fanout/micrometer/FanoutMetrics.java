@@ -20,23 +20,27 @@ import org.jspecify.annotations.Nullable;
  * Fanout#audits()}, which a background thread reads once per refresh interval, so a scrape never waits for the database. They report {@code NaN} if the last read failed or is
  * overdue. No meter is tagged with an entity, a tenant or a queue instance.
  *
- * <p>The manual's page on monitoring has the main meters. These are the others, by tag and with their Prometheus names. A
- * scrape's help text describes each.
+ * <p>The manual's page on monitoring has the main meters. These are the others, by tag and with their Prometheus names.
+ * A scrape's help text describes each.
  *
  * <ul>
- *   <li>No tag: {@code fanout_listen_down}, {@code fanout_dead_nodes}, and {@code fanout_no_nodes}, which only a process that
- *       is not a node can report. {@code fanout_problem_errors} and {@code fanout_problem_warnings} count only reported problems.
- *   <li>{@code child}: {@code fanout_throttled}, {@code fanout_parked_retrying} (a retry or a fallback follows for all),
- *       {@code fanout_lost_events}, {@code fanout_needs_rebuild} (also during a rebuild in place), {@code fanout_rebuild_failing},
- *       {@code fanout_retention_near} and {@code fanout_order_broken}. {@code fanout_rate_limit} also has {@code scope}.
- *       {@code fanout_pending_messages} also has {@code partition}, and includes the events that the filter will exclude.
+ *   <li>No tag: {@code fanout_listen_down}, {@code fanout_dead_nodes}, and {@code fanout_no_nodes}, which only a
+ *       process that is not a node can report. {@code fanout_problem_errors} and {@code fanout_problem_warnings} count
+ *       only reported problems.
+ *   <li>{@code child}: {@code fanout_throttled}, {@code fanout_parked_retrying} (a retry or a fallback follows for
+ *       all), {@code fanout_lost_events}, {@code fanout_needs_rebuild} (also during a rebuild in place),
+ *       {@code fanout_rebuild_failing}, {@code fanout_retention_near} and {@code fanout_order_broken}.
+ *       {@code fanout_rate_limit} also has {@code scope}. {@code fanout_pending_messages} also has {@code partition},
+ *       and includes the events that the filter will exclude.
  *   <li>{@code child}, for a queue: {@code fanout_queue_unclaimed_seconds}, {@code fanout_queue_filter_failing}, and
  *       {@code fanout_queue_depth}, which covers only the instances that this process has filled or consumed.
- *   <li>{@code lane}: {@code fanout_outbox_stuck}, and {@code fanout_outbox_depth}, which is exact up to 1,000 and an upper bound
- *       above. The counter {@code fanout_published_events_total} also has a {@link FanoutListener.WakeSource} as {@code source}.
- *   <li>{@code audit}: {@code fanout_audit_up}, {@code fanout_audit_pass_age_seconds}, {@code fanout_audit_checked_entries}
- *       ({@code NaN} before the first pass), {@code fanout_audit_skipped_entries} and {@code fanout_audit_repaired_entries}.
- *       {@code fanout_audit_findings} also has the {@code kind} missing, different or excess.
+ *   <li>{@code lane}: {@code fanout_outbox_stuck}, and {@code fanout_outbox_depth}, which is exact up to 1,000 and an
+ *       upper bound above. The counter {@code fanout_published_events_total} also has a
+ *       {@link FanoutListener.WakeSource} as {@code source}.
+ *   <li>{@code audit}: {@code fanout_audit_up}, {@code fanout_audit_pass_age_seconds},
+ *       {@code fanout_audit_checked_entries} ({@code NaN} before the first pass), {@code fanout_audit_skipped_entries}
+ *       and {@code fanout_audit_repaired_entries}. {@code fanout_audit_findings} also has the {@code kind} missing,
+ *       different or excess.
  *   <li>{@code table}: {@code fanout_table_daily_growth_bytes}. Tables are read with every twelfth refresh.
  *   <li>{@code change}: the counter {@code fanout_lease_changes_total}, for taken, released, lost and fenced.
  * </ul>

@@ -13,9 +13,10 @@ import java.util.List;
  * messaging conventions. To change names or keys, register a subclass with the {@code ObservationRegistry}; in Spring
  * Boot, declare it as a bean.
  *
- * <p>It has the keys of {@link AppendConvention}, with the operation "process" and the stream or queue as the destination.
- * {@code messaging.consumer.group.name} is the handler or queue. {@code fanout.outcome} is applied, skipped, retry, parked,
- * unknown or failed, or none while the call runs. The outcomes parked, unknown and failed mark the span as an error.
+ * <p>It has the keys of {@link AppendConvention}, with the operation "process" and the stream or queue as the
+ * destination. {@code messaging.consumer.group.name} is the handler or queue. {@code fanout.outcome} is applied,
+ * skipped, retry, parked, unknown or failed, or none while the call runs. The outcomes parked, unknown and failed mark
+ * the span as an error.
  */
 public class ProcessConvention implements GlobalObservationConvention<ProcessContext> {
 

@@ -34,9 +34,11 @@ import picocli.CommandLine.Parameters;
                     + " cannot tell that once the handler has lost events in that partition.",
             "%n'fell back' means that the handler's fallback has handled the latest event, and 'discarded' that you gave it up."
                     + " A queue shows the most urgent state among its instances, or 'no item' if none has taken the event.",
-            "%nA job is 'waiting' until a consumer claims it, and 'claimed' until it ends or fanout notices that its lease"
-                    + " has expired. It is 'parked' if the instance's filter function has failed, and 'dead' if its retries have"
-                    + " ended. Only the entity's newest job in an instance shows as 'done', without a version after the retention.",
+            "%nA job is 'waiting' until a consumer claims it, or 'waiting for a retry' if it has failed or was"
+                    + " deferred. It is 'claimed' until it ends or fanout notices that its lease has expired. It is"
+                    + " 'parked' if the instance's filter function has failed, and 'dead' if its retries have ended."
+                    + " Only the entity's newest job in an instance shows as 'done', without a version once the log's"
+                    + " retention has passed.",
             "%nIn JSON, 'state' is 'excluded' for 'caught up' and 'discarded', and 'applied' once a queue has passed the event"
                     + " to its instances: read 'caughtUp' and 'outcomes'."
         })
