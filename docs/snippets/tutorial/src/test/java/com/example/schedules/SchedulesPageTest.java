@@ -133,6 +133,7 @@ class SchedulesPageTest {
     }
 
     @Test
+    @Tag("core")
     void a_failing_run_shows_in_the_status_and_is_retried_until_the_next_is_due() {
         doThrow(new IllegalStateException("no template")).when(reports).write(any());
         fanout.advanceTime(Duration.ofHours(8));

@@ -237,6 +237,7 @@ class SchedulesTest {
     }
 
     @Test
+    @Tag("core")
     void one_late_run_follows_a_long_run_which_delays_no_other_schedule() {
         mayReturn = new CountDownLatch(1);
         run(List.of(Report.class, Cleanup.class), EVERY_SECOND);

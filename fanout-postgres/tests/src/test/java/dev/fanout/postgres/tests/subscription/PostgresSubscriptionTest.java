@@ -7,6 +7,7 @@ import static dev.fanout.postgres.tests.subscription.Recorder.save;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.zaxxer.hikari.HikariDataSource;
+import dev.fanout.Event;
 import dev.fanout.Fanout;
 import dev.fanout.Filter;
 import dev.fanout.Settings;
@@ -86,6 +87,26 @@ class PostgresSubscriptionTest {
 
         node.start();
         eventually(() -> assertThat(subscription.staleness()).isLessThan(Duration.ofMinutes(1)));
+    }
+
+    @Test
+    @Tag("core")
+    void a_subscriber_that_throws_gets_a_gap_instead_of_a_retry() throws Exception {
+        Fanout<Connection> node = open(Engines.BRISK);
+        node.start();
+        Recorder failing = subscribe(node, null, new Recorder() {
+            @Override
+            public void onEvent(Event event, String token) throws Exception {
+                super.onEvent(event, token);
+                if (event.entity().id().equals("bad")) {
+                    throw new IllegalStateException("rejected");
+                }
+            }
+        });
+
+        save(node, "a", "bad", "b");
+
+        failing.expect("a:1", "bad:1", "SUBSCRIBER_FAILED", "b:1");
     }
 
     @Test

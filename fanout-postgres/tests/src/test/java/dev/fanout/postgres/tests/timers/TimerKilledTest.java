@@ -21,6 +21,7 @@ import org.junit.jupiter.api.Test;
 /** Kills a node after it has appended the events of a batch of timers, and before it commits. */
 @FanoutTest
 @Tag("long")
+@Tag("core")
 class TimerKilledTest {
 
     private static final int TIMERS = 600;
