@@ -70,6 +70,7 @@ class TimerKilledTest {
                     .options("-Xmx64m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1")
                     .arguments(database.jdbcUrl(), database.user())
                     .start()) {
+                node.awaitLine("^started$", Engines.PATIENCE.multipliedBy(3));
                 await().until(() -> database.number("select count(*) from batches where is_called") == 1);
                 survivor.start();
                 await().until(() -> database.number("select count(*) from fanout.timers") < TIMERS);
