@@ -37,6 +37,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 @FanoutTest
 @Tag("long")
 @Tag("released")
+@Tag("timing")
 @EnabledIfSystemProperty(named = ReleasedNodeTest.JARS, matches = ".+")
 class ReleasedFlowTest {
 
