@@ -20,7 +20,8 @@ import org.junit.jupiter.api.TestFactory;
 
 /**
  * Runs seeded scenarios that mix features. {@code -Dfanout.combinations=200} sets the number of seeds, and {@code
- * -Dfanout.seed=N} the first one. A scenario mostly waits, so several run at once.
+ * -Dfanout.seed=N} the first one. The polls of one scenario's workers keep about one processor busy, so one
+ * scenario runs for every two processors.
  */
 @FanoutTest
 @Tag("long")
@@ -30,7 +31,8 @@ class CombinationTest {
     private static final long FIRST_SEED = Long.getLong("fanout.seed", 1);
     private static final long SEEDS = Long.getLong("fanout.combinations", Long.getLong("fanout.seed") == null ? 6 : 1);
 
-    private final ExecutorService threads = Executors.newFixedThreadPool(SEEDS > 20 ? 6 : 3);
+    private final ExecutorService threads =
+            Executors.newFixedThreadPool(Math.max(1, Runtime.getRuntime().availableProcessors() / 2));
     private final DatabaseTemplate template;
 
     CombinationTest(TestDatabase database) {
