@@ -387,7 +387,7 @@ begin
         raise warning using
             message = pg_catalog.format('role %I cannot evaluate the condition, so all documents are refreshed: %s', current_user, v_denial),
             hint = 'Pass ids instead, or use a role that can read all rows of the query and the condition.';
-        -- The caller may not evaluate the condition, so no node may do so on its behalf.
+        -- A node of an earlier release would run a stored condition with its own privileges.
         condition := null;
     end if;
     insert into ${schema}.document_job (definition, reason, keys, condition, force, confirmed)

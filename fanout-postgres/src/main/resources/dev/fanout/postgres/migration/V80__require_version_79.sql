@@ -22,6 +22,3 @@ delete from ${schema}.node where schema_version < 79;
 
 -- Release 0.13 stored this kind without an expiry, and no later one resolves it.
 delete from ${schema}.problem where kind = 'kafka_policy_unknown';
-
--- Only a comment in the body changes.
-${define:refresh_documents}
