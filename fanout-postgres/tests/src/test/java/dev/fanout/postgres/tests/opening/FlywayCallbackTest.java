@@ -133,6 +133,21 @@ class FlywayCallbackTest {
     }
 
     @Test
+    void a_private_function_in_the_schema_stays_private() {
+        Flyway flyway = flyway().callbacks(callback()).load();
+        flyway.migrate();
+        database.execute("""
+                create function fanout.purge() returns integer language sql security definer as 'select 1';
+                alter function fanout.purge owner to hosted_owner;
+                revoke execute on function fanout.purge from public""");
+
+        flyway.migrate();
+
+        assertThat(database.text("select has_function_privilege(?, 'fanout.purge()', 'execute')::text", APPLICATION))
+                .isEqualTo("false");
+    }
+
+    @Test
     void an_older_schema_is_upgraded_without_a_pending_migration() {
         Flyway.configure()
                 .dataSource(Logins.as(database, "hosted_owner"))
