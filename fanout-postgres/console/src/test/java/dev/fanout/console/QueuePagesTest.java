@@ -12,6 +12,7 @@ import dev.fanout.Fanout;
 import dev.fanout.InstanceSpec;
 import dev.fanout.Outcome;
 import dev.fanout.Queue;
+import dev.fanout.Settings;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
@@ -42,7 +43,9 @@ class QueuePagesTest {
 
     @BeforeAll
     static void start(TestDatabase database) throws Exception {
-        node = Fanout.builder(PostgresStore.of(database.pool(6))).stream(
+        // The lease is also the network timeout, and a busy server needs over ten seconds to register the tenants.
+        Settings settings = Settings.defaults().leaseLength(Duration.ofMinutes(2));
+        node = Fanout.builder(PostgresStore.of(database.pool(6))).settings(settings).stream(
                         "orders", s -> s.entities("order").partitions(1))
                 .child("emails", c -> c.of("orders").queue())
                 .child("hooks", c -> c.of("orders").queue())
