@@ -286,6 +286,7 @@ create table fanout.node (
     listener_pid   integer, -- the backend of its listener, which may hold wake locks; null while there is none
     listener_start timestamp with time zone, -- with the pid: the backend itself, never a later one of the same number
     looked_at      timestamp with time zone[],
+    knows_sets     boolean not null default false,
     schema_version integer not null default 15,
     PRIMARY KEY (id)
 ) with (fillfactor=50);

@@ -1,5 +1,6 @@
--- Requires version 79, so that no release before 0.14 starts, and removes a column and a kind of problem that only release 0.13 wrote.
+-- Requires version 79, so that no release before 0.14 starts, and removes a kind of problem that only release 0.13 wrote.
 --
+-- Nothing uses node.knows_sets. It stays, because a dump of pg_dump --data-only names it, as does a user's view that selects *.
 -- Nodes of the previous release keep working. They still look up require_version, so that function stays although nothing calls it.
 -- This does not call it, because it also counts the rows of dead nodes: a backup that has such a row could never be opened.
 
@@ -13,8 +14,6 @@ $$;
 update ${schema}.flyway_schema_history
    set version = substring(script, '^V([0-9]+)__')
  where version is null and substring(script, '^V([0-9]+)__')::integer <= 79;
-
-alter table ${schema}.node drop column knows_sets;
 
 -- Evicts the older nodes. One that still runs cannot join again.
 -- A lease whose node is gone counts as free, and the next owner's token fences the old one.

@@ -107,6 +107,19 @@ class OlderNodesTest {
         }
     }
 
+    /** A view that selects {@code *} names each column, as a dump of {@code pg_dump --data-only} does. */
+    @Test
+    void the_upgrade_keeps_each_column_of_the_nodes(PostgresServer server) throws Exception {
+        try (TestDatabase database = server.createDatabase()) {
+            Dump.load(database, "bakery", Duration.ofHours(1));
+            database.execute("create view public.replicas as select * from fanout.node");
+
+            Fanout.builder(PostgresStore.of(database.pool(4))).build().close();
+
+            assertThat(database.column("select name from public.replicas")).isNotEmpty();
+        }
+    }
+
     /** Release 0.13 stored {@code kafka_policy_unknown} without an expiry. */
     @Test
     void the_upgrade_deletes_a_removed_kind_of_problem_and_keeps_the_others(PostgresServer server) throws Exception {
