@@ -256,6 +256,8 @@ class TablesAtomicSwitchTest {
     /** The rows have the price 1, and all later ones, also in the copies, the price 2. */
     private SwitchFaults startWithTwoOldRows() {
         shop.start().sell(2);
+        // The second sale can pass the first, if that is retried.
+        eventually().until(() -> database.number("select count(*) from sale") == 2);
         shop.model.price = 2;
         return new SwitchFaults(database, "sale");
     }
