@@ -13,7 +13,7 @@
 
   <artifactId>fanout-example-spring-shop</artifactId>
   <name>fanout-example-spring-shop</name>
-  <description>Not published: a Spring Boot service with four projections and the web console.</description>
+  <description>Not published: the README's shop, and the demo that runs it on two replicas.</description>
 
   <properties>
     <!-- Boot's versions replace the parent's. Boot's own dependencies do not converge. -->
@@ -22,6 +22,8 @@
     <flyway.version>${boot.flyway.version}</flyway.version>
     <junit.version>${boot.junit.version}</junit.version>
     <enforcer.skip>true</enforcer.skip>
+    <!-- -Dkeep leaves the demo running -->
+    <keep>false</keep>
   </properties>
 
   <dependencyManagement>
@@ -49,20 +51,8 @@
       <groupId>org.springframework.boot</groupId>
       <artifactId>spring-boot-starter-webmvc</artifactId>
     </dependency>
-    <dependency>
-      <groupId>org.springframework.boot</groupId>
-      <artifactId>spring-boot-starter-data-jpa</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>org.springframework.boot</groupId>
-      <artifactId>spring-boot-starter-actuator</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>org.apache.lucene</groupId>
-      <artifactId>lucene-core</artifactId>
-    </dependency>
 
-    <!-- The embedded PostgreSQL of the demo package. A real application does not need it. -->
+    <!-- The demo package starts PostgreSQL and the replicas with it. A real application does not need it. -->
     <dependency>
       <groupId>dev.fanout</groupId>
       <artifactId>fanout-testkit</artifactId>
@@ -102,11 +92,11 @@
               </successCodes>
               <arguments>
                 <argument>-XX:TieredStopAtLevel=1</argument>
-                <!-- Lucene calls madvise. -->
-                <argument>--enable-native-access=ALL-UNNAMED</argument>
+                <argument>-XX:+UseSerialGC</argument>
+                <argument>-Dkeep=${keep}</argument>
                 <argument>-classpath</argument>
                 <classpath/>
-                <argument>dev.fanout.examples.springshop.demo.DemoLauncher</argument>
+                <argument>dev.fanout.examples.springshop.demo.Main</argument>
               </arguments>
             </configuration>
           </plugin>

@@ -7,17 +7,10 @@ fanout.console:
 # The shop has no authentication, so it accepts local connections only.
 server.address: 127.0.0.1
 
-shop:
-  index-directory: order-index
-  reminder-delay: 24h
-  payment-period: 72h
+shop.mail-server: http://127.0.0.1:8025
+report.cron: 0 30 2 * * *
 
 spring:
   application.name: shop
-  jpa.open-in-view: false
+  mvc.problemdetails.enabled: true
   sql.init.mode: always
-
-management.endpoints.web.exposure.include: health,fanout
-
-# Lucene recommends the incubating Vector API, which this small text index does not need.
-logging.level.org.apache.lucene.internal.vectorization: error

@@ -1,30 +1,8 @@
 -- The shop's tables. fanout creates its own, in the schema "fanout".
 
-create table if not exists orders (
-    id       bigint generated always as identity primary key,
-    customer varchar(100) not null,
-    product  text not null,
-    total    numeric(12, 2) not null,
-    paid     boolean not null
-);
-
-create table if not exists customer_summary (
-    customer text primary key,
-    orders   integer not null,
-    unpaid   numeric not null
-);
-
-create table if not exists reminder (
-    order_id bigint primary key,
-    customer text not null
-);
-
-create table if not exists credit_limit (
-    customer text primary key,
-    amount   numeric not null
-);
-
-create table if not exists invoice (
-    order_id bigint primary key,
-    total    numeric not null
-);
+create table if not exists orders (id text primary key, email text not null);
+create table if not exists stock (item text primary key, reserved bigint not null);
+create table if not exists invoice (order_id text primary key, body text not null);
+create table if not exists sale (item text primary key, orders bigint not null);
+create table if not exists report (due_at timestamptz primary key, orders bigint not null);
+create table if not exists export_line (export_id text, order_id text, email text not null, primary key (export_id, order_id));

@@ -41,7 +41,7 @@ class ManualCoverageTest {
     /** Each note is the test that reads these commands from the page, and runs them. */
     private static final List<Entry> RUN_ELSEWHERE = List.of(
             new Entry(
-                    "docs/guide/(getting-started|read-model|mail|parked-event|search|rebuild).md",
+                    "docs/guide/(getting-started|read-model|mail|jobs|parked-event|search|rebuild).md",
                     "curl |fanout ",
                     "docs/snippets/tutorial/src/test/java/dev/fanout/tutorial/TutorialTest.java"),
             new Entry(
@@ -60,10 +60,6 @@ class ManualCoverageTest {
                     "docs/reference/opensearch.md",
                     "curl ",
                     "fanout-core/sinks/opensearch/src/test/java/dev/fanout/opensearch/OpenSearchEngineTest.java"),
-            new Entry(
-                    "docs/examples/spring-shop/README.md",
-                    "curl ",
-                    "docs/examples/spring-shop/src/test/java/dev/fanout/examples/springshop/ShopTest.java"),
             new Entry(
                     "fanout-testkit/benchmarks/README.md",
                     "java .*ConsumersChart",

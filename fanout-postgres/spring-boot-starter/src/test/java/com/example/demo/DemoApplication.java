@@ -32,7 +32,6 @@ public class DemoApplication {
             this.jdbc = jdbc;
         }
 
-        // snippet: spring-handler
         @FanoutEvent(type = "order.placed", entity = "order", id = "id")
         record OrderPlaced(String id, String email, String item) {}
 
@@ -46,15 +45,12 @@ public class DemoApplication {
         void confirm(OrderPlaced order) {
             mailer.send(order.email());
         }
-        // end
 
-        // snippet: readme-transactional
         @FanoutHandler("reserve-stock")
         @Transactional
         void reserve(OrderPlaced order) {
             stock.reserve(order.item());
         }
-        // end
     }
 
     static class Mailer {

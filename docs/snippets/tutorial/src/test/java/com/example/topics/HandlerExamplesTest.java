@@ -13,8 +13,6 @@ import dev.fanout.Filter;
 import dev.fanout.Outcome;
 import dev.fanout.postgres.rollup.Contribution;
 import dev.fanout.postgres.rollup.Rollup;
-import dev.fanout.spring.boot.EventAppender;
-import dev.fanout.spring.boot.FanoutConsumer;
 import dev.fanout.spring.boot.FanoutCustomizer;
 import dev.fanout.spring.boot.FanoutDataSource;
 import dev.fanout.spring.boot.FanoutEvent;
@@ -24,9 +22,6 @@ import dev.fanout.spring.boot.OnEvent;
 import dev.fanout.testkit.Drained;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
-import dev.fanout.testkit.TestTime;
-import java.time.Duration;
-import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
@@ -45,7 +40,7 @@ import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.LazyConnectionDataSourceProxy;
 import org.springframework.transaction.annotation.Transactional;
 
-/** Runs examples of the README, handlers.md, transactions.md and projections.md. */
+/** Runs examples of handlers.md, transactions.md and projections.md. */
 @FanoutTest
 @Tag("long")
 class HandlerExamplesTest {
@@ -61,10 +56,6 @@ class HandlerExamplesTest {
 
         void send(String to) {
             calls.add("send " + to);
-        }
-
-        void render(String id) {
-            calls.add("render " + id);
         }
 
         void put(OrderPlaced order) {
@@ -89,58 +80,6 @@ class HandlerExamplesTest {
         database.execute("""
                 create table booking (id text, cents bigint);
                 create table order_report (id text primary key, cents bigint, version bigint)""");
-    }
-
-    record Invoices(Renderer renderer) {
-        // snippet: readme-job
-        @FanoutConsumer("invoices")
-        void render(OrderPlaced order) {
-            renderer.render(order.id());
-        }
-        // end
-    }
-
-    record Renderer(Remote remote) {
-        void render(String id) {
-            remote.render(id);
-        }
-    }
-
-    static class Reviews {
-        private final EventAppender events;
-
-        Reviews(EventAppender events) {
-            this.events = events;
-        }
-
-        // snippet: readme-timer
-        @FanoutEvent(type = "review.due", entity = "order", id = "id")
-        record ReviewDue(String id) {}
-
-        @FanoutHandler("schedule-review")
-        @Transactional
-        void scheduleReview(OrderPlaced order) {
-            Instant due = Instant.now().plus(Duration.ofDays(3));
-            events.schedule("review/" + order.id(), due, new ReviewDue(order.id()));
-        }
-        // end
-    }
-
-    @Test
-    void the_readme_runs_a_job_and_publishes_an_event_three_days_later() {
-        try (var application =
-                application(Invoices.class, Renderer.class, Reviews.class).run()) {
-            publish(application, ADA);
-            await().atMost(PATIENCE)
-                    .untilAsserted(() -> assertThat(remote.calls).containsExactly("render 7"));
-            drain(application);
-
-            String due = "select payload ->> 'id' from fanout.event where type = 'review.due'";
-            TestTime.advance(Duration.ofHours(71), application.getBean(Fanout.class));
-            assertThat(database.column(due)).isEmpty();
-            TestTime.advance(Duration.ofHours(2), application.getBean(Fanout.class));
-            assertThat(database.column(due)).containsExactly("7");
-        }
     }
 
     static class Bookings {

@@ -20,7 +20,7 @@ import org.springframework.web.servlet.mvc.method.annotation.SseEmitter;
 
 /**
  * Streams order events to browsers as server-sent events. Each browser has its own subscription, and resumes on any
- * instance by sending its last token as {@code Last-Event-ID}.
+ * replica by sending its last token as {@code Last-Event-ID}.
  */
 @RestController
 class OrderFeed {
@@ -39,7 +39,7 @@ class OrderFeed {
     SseEmitter events(@RequestHeader(name = "Last-Event-ID", required = false) @Nullable String token)
             throws IOException {
         SseEmitter connection = new SseEmitter(CONNECTION_TIMEOUT.toMillis());
-        // The starter declares the stream "order" for the projections of orders.
+        // The starter declares the stream "order" for the handlers of orders.
         Subscription subscription =
                 fanout.subscribe("order", Filter.type("order.*"), null, token, new Forwarder(connection));
         connections.add(connection);

@@ -1,101 +1,68 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.examples.springshop;
 
-import jakarta.persistence.EntityNotFoundException;
-import java.io.IOException;
-import java.math.BigDecimal;
+import dev.fanout.examples.springshop.Orders.OrderPlaced;
 import java.util.List;
-import java.util.Map;
+import org.springframework.context.ApplicationEventPublisher;
+import org.springframework.dao.DuplicateKeyException;
 import org.springframework.http.HttpStatus;
 import org.springframework.http.ProblemDetail;
-import org.springframework.http.ResponseEntity;
+import org.springframework.transaction.annotation.Transactional;
 import org.springframework.util.Assert;
 import org.springframework.web.bind.annotation.ExceptionHandler;
 import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.PathVariable;
 import org.springframework.web.bind.annotation.PostMapping;
-import org.springframework.web.bind.annotation.PutMapping;
 import org.springframework.web.bind.annotation.RequestBody;
-import org.springframework.web.bind.annotation.RequestParam;
-import org.springframework.web.bind.annotation.ResponseStatus;
 import org.springframework.web.bind.annotation.RestController;
+import org.springframework.web.server.ResponseStatusException;
 
-/** Writes go to the orders. Reads come from the projections, which follow shortly after the commit. */
+/** The shop's HTTP API. A request only stores its change and its event, and everything else follows the commit. */
 @RestController
 class ShopController {
 
-    record NewOrder(String customer, String product, BigDecimal total) {
-        NewOrder {
-            Assert.hasText(customer, "customer is required");
-            Assert.hasText(product, "product is required");
-            Assert.isTrue(total != null && total.signum() > 0, "total must be positive");
+    record Checkout(String id, String email, String item, String card) {
+        Checkout {
+            Assert.hasText(id, "id is required");
+            Assert.hasText(email, "email is required");
+            Assert.hasText(item, "item is required");
+            Assert.hasText(card, "card is required");
         }
     }
 
-    private final OrderService orders;
-    private final CustomerSummaries summaries;
-    private final OrderSearch search;
-    private final PaymentReminders reminders;
-    private final Invoices invoices;
+    private final Orders orders;
+    private final Sales sales;
+    private final ApplicationEventPublisher publisher;
 
-    ShopController(
-            OrderService orders,
-            CustomerSummaries summaries,
-            OrderSearch search,
-            PaymentReminders reminders,
-            Invoices invoices) {
+    ShopController(Orders orders, Sales sales, ApplicationEventPublisher publisher) {
         this.orders = orders;
-        this.summaries = summaries;
-        this.search = search;
-        this.reminders = reminders;
-        this.invoices = invoices;
+        this.sales = sales;
+        this.publisher = publisher;
     }
 
     @PostMapping("/orders")
-    @ResponseStatus(HttpStatus.CREATED)
-    Map<String, Long> place(@RequestBody NewOrder order) {
-        return Map.of("orderId", orders.place(order.customer(), order.product(), order.total()));
+    @Transactional
+    void checkOut(@RequestBody Checkout checkout) {
+        orders.place(new OrderPlaced(checkout.id(), checkout.email(), checkout.item()));
+        // Stands for a payment. The exception rolls back the order and its event.
+        if (checkout.card().equals("expired")) {
+            throw new ResponseStatusException(HttpStatus.PAYMENT_REQUIRED, "The card has expired");
+        }
     }
 
-    @PostMapping("/orders/{id}/payment")
-    @ResponseStatus(HttpStatus.NO_CONTENT)
-    void pay(@PathVariable long id) {
-        orders.pay(id);
+    @PostMapping("/exports/{id}")
+    @Transactional
+    void export(@PathVariable String id) {
+        publisher.publishEvent(new Exports.Requested(id));
     }
 
-    @GetMapping("/customers/{customer}")
-    ResponseEntity<CustomerSummaries.Summary> summary(@PathVariable String customer) {
-        return ResponseEntity.of(summaries.find(customer));
+    @GetMapping("/sales")
+    List<Sales.Total> sales() {
+        return sales.totals();
     }
 
-    @GetMapping("/search")
-    List<OrderSearch.Hit> search(@RequestParam String q) throws IOException {
-        return search.find(q);
-    }
-
-    @GetMapping("/reminders")
-    List<PaymentReminders.Reminder> reminders() {
-        return reminders.findAll();
-    }
-
-    @PutMapping("/customers/{customer}/credit-limit")
-    @ResponseStatus(HttpStatus.NO_CONTENT)
-    void setCreditLimit(@PathVariable String customer, @RequestParam BigDecimal amount) {
-        invoices.setCreditLimit(customer, amount);
-    }
-
-    @GetMapping("/invoices")
-    List<Invoices.Invoice> invoices() {
-        return invoices.findAll();
-    }
-
-    @ExceptionHandler
-    ProblemDetail notFound(EntityNotFoundException e) {
-        return ProblemDetail.forStatusAndDetail(HttpStatus.NOT_FOUND, e.getMessage());
-    }
-
-    @ExceptionHandler
-    ProblemDetail expired(OrderService.OrderExpiredException e) {
-        return ProblemDetail.forStatusAndDetail(HttpStatus.CONFLICT, e.getMessage());
+    @ExceptionHandler(DuplicateKeyException.class)
+    ProblemDetail duplicate() {
+        return ProblemDetail.forStatusAndDetail(HttpStatus.CONFLICT, "An order with this id exists");
     }
 }

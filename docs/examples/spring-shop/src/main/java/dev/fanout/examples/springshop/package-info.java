@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** A shop that stores orders with JPA and derives a read model, a search index and reminders from their events. */
+/** The README's shop. Each order gets a mail, stock, an invoice and a request for a review. */
 @NullMarked
 package dev.fanout.examples.springshop;
 
