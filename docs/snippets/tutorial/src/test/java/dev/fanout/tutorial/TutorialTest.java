@@ -39,7 +39,14 @@ import org.springframework.core.io.ClassPathResource;
 class TutorialTest {
 
     private static final List<String> CHAPTERS = List.of(
-            "getting-started.md", "read-model.md", "mail.md", "parked-event.md", "search.md", "test.md", "rebuild.md");
+            "getting-started.md",
+            "read-model.md",
+            "mail.md",
+            "jobs.md",
+            "parked-event.md",
+            "search.md",
+            "test.md",
+            "rebuild.md");
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final Pattern SHOP_CLASS = Pattern.compile("<!-- snippet: shop-(\\w+) -->");
 
@@ -145,7 +152,7 @@ class TutorialTest {
             Map<String, String> environment = Map.of(
                     "DATABASE_URL", database.jdbcUrl(), "PGUSER", database.user(), "PGPASSWORD", database.password());
             Callable<String> cli = () -> InProcessCli.run(words.subList(1, words.size()), environment);
-            if (words.contains("requeue") || words.contains("rebuild")) {
+            if (words.contains("requeue") || words.contains("rebuild") || words.contains("run-schedule")) {
                 assertThat(singleSpaced(cli.call())).as(command).matches(pattern(expected));
             } else {
                 expect(command, cli, expected);
