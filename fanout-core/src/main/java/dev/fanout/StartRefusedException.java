@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout;
 
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -12,6 +13,9 @@ public final class StartRefusedException extends FanoutException {
 
     private static final long serialVersionUID = 1L;
 
+    /** The part of the message that says what to do. */
+    private final @Nullable String remedy;
+
     /**
      * Creates the exception.
      *
@@ -19,6 +23,7 @@ public final class StartRefusedException extends FanoutException {
      */
     public StartRefusedException(String message) {
         super(message);
+        this.remedy = null;
     }
 
     /**
@@ -28,6 +33,42 @@ public final class StartRefusedException extends FanoutException {
      * @param cause the cause, or null
      */
     public StartRefusedException(String message, @Nullable Throwable cause) {
+        this(message, null, cause);
+    }
+
+    /**
+     * Creates the exception.
+     *
+     * @param message the rule, the values and the remedy
+     * @param remedy the part of the message that says what to do, or null
+     * @param cause the cause, or null
+     * @since 0.15.0
+     */
+    public StartRefusedException(String message, @Nullable String remedy, @Nullable Throwable cause) {
         super(message, cause);
+        this.remedy = remedy == null ? null : oneLine(remedy);
+    }
+
+    /**
+     * Creates a refusal whose message ends with its remedy.
+     *
+     * @param problem the rule and the values; a semicolon follows, unless it ends with a full stop or a colon
+     * @param remedy what to do
+     * @return the exception
+     * @since 0.15.0
+     */
+    public static StartRefusedException of(String problem, String remedy) {
+        String separator = problem.endsWith(".") || problem.endsWith(":") ? " " : "; ";
+        return new StartRefusedException(problem + separator + remedy, remedy, null);
+    }
+
+    /**
+     * Returns what to do, which Spring Boot prints as the "Action" of a failed start.
+     *
+     * @return a part of the message; empty if the refusal does not set it apart
+     * @since 0.15.0
+     */
+    public Optional<String> remedy() {
+        return Optional.ofNullable(remedy);
     }
 }
