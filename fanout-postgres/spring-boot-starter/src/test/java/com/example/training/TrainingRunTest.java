@@ -106,7 +106,7 @@ class TrainingRunTest {
 
     @Test
     void anOrdinaryStartIsRefusedInsteadOfGuessingTheStream() throws IOException {
-        assertThat(run(ChildJvm.running(Shop.class), 1)).contains("fanout cannot read which stream carries [order]");
+        assertThat(run(ChildJvm.running(Shop.class), 1)).contains("cannot read which stream carries [order]");
     }
 
     /** The tests' class path also has JPA and Flyway, which need a database themselves. */

@@ -19,6 +19,7 @@ import dev.fanout.FanoutBuilder;
 import dev.fanout.StartRefusedException;
 import dev.fanout.spring.boot.internal.FanoutProperties;
 import dev.fanout.spring.boot.internal.SinkProperties;
+import dev.fanout.spring.boot.internal.handlers.HandlerDeclarer;
 import dev.fanout.spring.boot.internal.handlers.HandlerRegistry;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
@@ -264,7 +265,7 @@ class SinkPropertiesTest {
                                 .apply(null));
                         return null;
                     });
-                    context.getBean(HandlerRegistry.class).customize(recorder);
+                    context.getBean(HandlerDeclarer.class).customize(recorder);
                     assertThat(children)
                             .map(child -> List.of(
                                     child.name(),

@@ -10,7 +10,7 @@ import dev.fanout.spring.boot.internal.append.EventTenants;
 import dev.fanout.spring.boot.internal.append.PublishedEventListener;
 import dev.fanout.spring.boot.internal.append.TransactionTracker;
 import dev.fanout.spring.boot.internal.append.TransactionalEventAppender;
-import dev.fanout.spring.boot.internal.handlers.HandlerRegistry;
+import dev.fanout.spring.boot.internal.handlers.HandlerDeclarer;
 import dev.fanout.spring.boot.internal.handlers.UnhandledTimers;
 import dev.fanout.spring.boot.internal.transaction.TransactionManagers;
 import java.sql.Connection;
@@ -57,7 +57,7 @@ public final class FanoutAppenderAutoConfiguration {
                 () -> TransactionManagers.hasJta(beans),
                 () -> TransactionManagers.hasReactive(beans),
                 new UnhandledTimers(
-                        beans.getBeanProvider(HandlerRegistry.class), beans.getBeanProvider(Upcaster.class)),
+                        beans.getBeanProvider(HandlerDeclarer.class), beans.getBeanProvider(Upcaster.class)),
                 listener.tenants());
     }
 

@@ -7,9 +7,11 @@ import dev.fanout.spring.boot.internal.FanoutProperties;
 import dev.fanout.spring.boot.internal.HandlerChecks;
 import dev.fanout.spring.boot.internal.SinkProperties;
 import dev.fanout.spring.boot.internal.StatusWarnings;
+import dev.fanout.spring.boot.internal.handlers.HandlerDeclarer;
 import dev.fanout.spring.boot.internal.handlers.HandlerRegistry;
 import dev.fanout.spring.boot.internal.handlers.HandlerShutdown;
 import dev.fanout.spring.boot.internal.handlers.QueueConsumers;
+import dev.fanout.spring.boot.internal.handlers.StartChecks;
 import dev.fanout.spring.boot.internal.handlers.SubscriberBeans;
 import dev.fanout.spring.boot.internal.handlers.UncalledListeners;
 import dev.fanout.spring.boot.internal.handlers.UndeclaredHandlers;
@@ -54,6 +56,24 @@ public final class FanoutHandlersAutoConfiguration {
                     .forEach(registry::add);
         }
         return registry;
+    }
+
+    @Bean
+    HandlerDeclarer fanoutHandlerDeclarer(
+            HandlerRegistry registry,
+            ConfigurableListableBeanFactory factory,
+            Environment environment,
+            ResourceLoader resources) {
+        return new HandlerDeclarer(registry, factory, environment, resources);
+    }
+
+    @Bean
+    StartChecks fanoutStartChecks(
+            HandlerDeclarer declarer,
+            ConfigurableListableBeanFactory factory,
+            Environment environment,
+            ResourceLoader resources) {
+        return new StartChecks(declarer, factory, environment, resources);
     }
 
     /** A post-processor takes only providers. Any other parameter would create the application's factory beans too early. */

@@ -4,6 +4,7 @@ package dev.fanout.spring.boot.internal.append;
 import dev.fanout.Append;
 import dev.fanout.DeliveryContext;
 import dev.fanout.EntityRef;
+import dev.fanout.internal.plan.Application;
 import dev.fanout.internal.store.History;
 import dev.fanout.spring.boot.FanoutEvent;
 import java.lang.reflect.Field;
@@ -35,7 +36,7 @@ import org.springframework.util.ReflectionUtils;
 public final class EventMapping {
 
     /** The entity type of all events without {@code entity} and {@code id}, which therefore share one default stream. */
-    public static final String UNORDERED = "fanout-unordered";
+    public static final String UNORDERED = Application.UNORDERED;
 
     static final String RECIPE =
             "Move @FanoutEvent to a record of plain values, and return that record from an @EventListener"

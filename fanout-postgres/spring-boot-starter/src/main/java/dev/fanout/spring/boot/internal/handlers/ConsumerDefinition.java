@@ -99,7 +99,7 @@ record ConsumerDefinition(
     }
 
     /** Describes a queue that names no stream. That stream also gets the event classes of the queue's other consumers. */
-    StreamReader reader(List<ConsumerDefinition> all, ResourceLoader resources) {
+    DeclaredReader reader(List<ConsumerDefinition> all, ResourceLoader resources) {
         List<DeclaredBean> beans = new ArrayList<>();
         SortedSet<String> entities = new TreeSet<>();
         SortedSet<String> required = new TreeSet<>();
@@ -117,7 +117,7 @@ record ConsumerDefinition(
             }
         }
         entities.addAll(required);
-        return new StreamReader(beans, queue, "", entities, required, false);
+        return DeclaredReader.of(beans, queue, "", entities, required, false);
     }
 
     Stream<MethodTransaction> transactions() {

@@ -121,7 +121,20 @@ record DeclaredBean(
     }
 
     StartRefusedException refused(Method method, String problem) {
-        return new StartRefusedException(this + ", method " + signature(method) + ": " + problem);
+        return new StartRefusedException(origin(method) + ": " + problem);
+    }
+
+    StartRefusedException refused(String problem, String remedy) {
+        return StartRefusedException.of(this + ": " + problem, remedy);
+    }
+
+    StartRefusedException refused(Method method, String problem, String remedy) {
+        return StartRefusedException.of(origin(method) + ": " + problem, remedy);
+    }
+
+    /** Returns the words that name a method of this bean in a message. */
+    String origin(Method method) {
+        return this + ", method " + signature(method);
     }
 
     static String signature(Method method) {

@@ -64,10 +64,10 @@ record ProjectionDefinition(
     }
 
     /** Describes a projection that names no stream. */
-    StreamReader reader(ResourceLoader resources) {
+    DeclaredReader reader(ResourceLoader resources) {
         var entities = EventClasses.entitiesOf(
                 bean, child.filter(), projection.methods().payloadClasses(), resources);
-        return new StreamReader(
+        return DeclaredReader.of(
                 List.of(bean), child, "", entities, entities, impliesHistory() && !child.isFromBeginning());
     }
 

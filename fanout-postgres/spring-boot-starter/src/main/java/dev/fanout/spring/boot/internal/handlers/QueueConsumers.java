@@ -13,6 +13,8 @@ import dev.fanout.UnknownChildException;
 import dev.fanout.internal.bridge.EngineAccess;
 import dev.fanout.internal.call.FanoutThread;
 import dev.fanout.internal.runtime.SanitizingLogger;
+import dev.fanout.internal.schedule.ScheduleClock;
+import dev.fanout.internal.schedule.Scheduler;
 import dev.fanout.spring.boot.internal.FanoutLifecycle;
 import dev.fanout.spring.boot.internal.FanoutProperties;
 import dev.fanout.spring.boot.internal.PhasedLifecycle;
@@ -24,6 +26,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.DisposableBean;
 import org.springframework.beans.factory.SmartInitializingSingleton;
 
@@ -38,12 +41,13 @@ public final class QueueConsumers extends PhasedLifecycle implements SmartInitia
     /** Whether the consumers run in other processes, because this one only appends. */
     private final boolean appendOnly;
 
-    private final List<ScheduleRunner<?>> runners = new ArrayList<>();
     private final HandlerShutdown shutdown;
     private final List<Subscription> subscriptions = new ArrayList<>();
     private final List<Consumer> consumers = new ArrayList<>();
     /** Starts its thread only for a schedule, or if a registration has to be retried. */
     private final ScheduledExecutorService retries;
+
+    private @Nullable Scheduler scheduler;
 
     private record Subscription(ConsumerDefinition definition, ConsumerSpec spec) {}
 
@@ -82,10 +86,11 @@ public final class QueueConsumers extends PhasedLifecycle implements SmartInitia
             erasures.add(reporter);
             subscriptions.add(new Subscription(definition, definition.consumer(fanout, reporter)));
         }
-        registry.schedules().forEach(schedule -> runners.add(new ScheduleRunner<>(fanout, schedule)));
-        if (!runners.isEmpty()) {
-            Runnable check = () -> ScheduleRunner.checkAll(fanout, runners);
-            var _ = retries.scheduleWithFixedDelay(check, 5, 5, TimeUnit.SECONDS);
+        if (!registry.schedules().isEmpty()) {
+            var schedules = registry.schedules().stream().map(ScheduleDefinition::resolve);
+            scheduler = new Scheduler(fanout, schedules.toList(), ScheduleClock.find());
+            long pause = Scheduler.CHECK_INTERVAL.toMillis();
+            var _ = retries.scheduleWithFixedDelay(scheduler::check, pause, pause, TimeUnit.MILLISECONDS);
         }
         BeanErasures.start(fanout, erasures);
         registry.ignoredTenants().reportTo(fanout);
@@ -205,7 +210,9 @@ public final class QueueConsumers extends PhasedLifecycle implements SmartInitia
         }
         try {
             subscriptions.forEach(subscription -> consumers.add(consume(subscription)));
-            runners.forEach(runner -> consumers.add(runner.start()));
+            if (scheduler != null) {
+                scheduler.start(consumers);
+            }
         } catch (RuntimeException failure) {
             stop();
             shutdown.awaitCalls();
@@ -224,7 +231,9 @@ public final class QueueConsumers extends PhasedLifecycle implements SmartInitia
 
     @Override
     public synchronized void stop() {
-        runners.forEach(ScheduleRunner::stop);
+        if (scheduler != null) {
+            scheduler.stop();
+        }
         for (Consumer consumer : consumers) {
             consumer.stop(Duration.ZERO);
             shutdown.awaitLater(consumer::stop);

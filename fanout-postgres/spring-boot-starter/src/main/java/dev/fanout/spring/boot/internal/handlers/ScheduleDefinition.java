@@ -3,11 +3,7 @@ package dev.fanout.spring.boot.internal.handlers;
 
 import dev.fanout.ChildSpec;
 import dev.fanout.ConsumerSpec;
-import dev.fanout.FanoutBuilder;
-import dev.fanout.HistoryPolicy;
-import dev.fanout.StreamSpec;
-import dev.fanout.internal.bridge.EngineAccess;
-import dev.fanout.internal.bridge.Schedules;
+import dev.fanout.internal.schedule.Schedule;
 import dev.fanout.spring.boot.FanoutScheduled;
 import java.lang.reflect.Method;
 import java.time.Duration;
@@ -57,14 +53,10 @@ record ScheduleDefinition(DeclaredBean bean, InvocableMethod method, String name
                 : StringUtils.parseTimeZoneString(text).toZoneId();
     }
 
-    /** MUST follow the step that selects the default streams, which would take this stream for one of the application's. */
-    static void declareQueue(FanoutBuilder<?> builder) {
-        StreamSpec stream = StreamSpec.named(Schedules.QUEUE)
-                .entities(Schedules.ENTITY)
-                .retention(Duration.ofDays(1))
-                .history(HistoryPolicy.window(Duration.ofDays(7)));
-        EngineAccess.of(builder).beforeBuild((streams, _) -> streams.put(stream.name(), stream));
-        // A retry schedule would requeue a run that has died of expired leases, and let it kill processes without end.
-        builder.child(Schedules.QUEUE, child -> child.of(stream.name()).queue().inheritRetrySchedule(false));
+    /** Obtains the bean. */
+    Schedule resolve() {
+        Object target = bean.instance();
+        InvocableMethod invocable = method.invocableOn(bean, target);
+        return new Schedule(name, times.cron() != null, times::next, lease, dueAt -> invocable.run(target, dueAt));
     }
 }

@@ -44,7 +44,7 @@ public final class SubscriberBeans extends PhasedLifecycle implements SmartIniti
     public synchronized void afterSingletonsInstantiated() {
         for (DeclaredBean bean : DeclaredBean.all(context.getBeanFactory(), context.getEnvironment())) {
             for (Method method : EventRoutes.annotated(bean, FanoutSubscriber.class)) {
-                String stream = context.getBean(HandlerRegistry.class).streamOf(bean, method);
+                String stream = context.getBean(HandlerDeclarer.class).streamOf(bean, method);
                 methods.add(new SubscriberMethod(fanout, bean, method, stream));
             }
         }

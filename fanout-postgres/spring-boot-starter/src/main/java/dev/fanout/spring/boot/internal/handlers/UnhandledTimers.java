@@ -24,13 +24,13 @@ public final class UnhandledTimers implements Consumer<Append> {
 
     private static final Logger LOG = LoggerFactory.getLogger(UnhandledTimers.class);
 
-    private final ObjectProvider<HandlerRegistry> registries;
+    private final ObjectProvider<HandlerDeclarer> declarers;
     private final ObjectProvider<Upcaster> upcasters;
     private final Set<List<?>> checked = ConcurrentHashMap.newKeySet();
 
     /** Creates the check. It obtains the beans only for an append that contradicts an annotation. */
-    public UnhandledTimers(ObjectProvider<HandlerRegistry> registries, ObjectProvider<Upcaster> upcasters) {
-        this.registries = registries;
+    public UnhandledTimers(ObjectProvider<HandlerDeclarer> declarers, ObjectProvider<Upcaster> upcasters) {
+        this.declarers = declarers;
         this.upcasters = upcasters;
     }
 
@@ -51,18 +51,19 @@ public final class UnhandledTimers implements Consumer<Append> {
                     && upcasters.stream()
                             .noneMatch(one -> one.type().equals(event.type())
                                     && !one.targetType().equals(one.type()))) {
-                registries.forEach(registry -> check(registry, append, event.type(), payload, declared));
+                declarers.forEach(declarer -> check(declarer, append, event.type(), payload, declared));
             }
         }
     }
 
-    private void check(HandlerRegistry registry, Append append, String type, Class<?> payload, FanoutEvent declared) {
+    private void check(HandlerDeclarer declarer, Append append, String type, Class<?> payload, FanoutEvent declared) {
+        HandlerRegistry registry = declarer.registry();
         boolean sameType = type.equals(declared.type());
         List<String> missed = handlers(registry, declared.type(), payload)
-                .filter(handler -> !sameType || !registry.mayReach(append, handler))
+                .filter(handler -> !sameType || !declarer.mayReach(append, handler))
                 .toList();
         if (!missed.isEmpty()
-                && (sameType || receivers(registry, type, payload).noneMatch(one -> registry.mayReach(append, one)))) {
+                && (sameType || receivers(registry, type, payload).noneMatch(one -> declarer.mayReach(append, one)))) {
             LOG.warn(
                     "{} is scheduled with the entity '{}' and the type '{}', but its @FanoutEvent has the entity '{}' and the type '{}', so the handlers {} will not receive it. Pass the object itself to EventAppender.schedule, and schedule the waiting timers again",
                     payload.getName(),
