@@ -34,6 +34,7 @@ import dev.fanout.internal.bridge.Diagnostics;
 import dev.fanout.internal.call.CallThread;
 import dev.fanout.internal.call.FanoutThread;
 import dev.fanout.internal.error.CauseChain;
+import dev.fanout.internal.error.NotImplementedException;
 import dev.fanout.internal.error.SqlErrors;
 import dev.fanout.internal.error.SqlState;
 import dev.fanout.internal.json.Codecs;
@@ -78,6 +79,8 @@ class ArchitectureTest {
         "dev.fanout.internal.handler",
         "dev.fanout.internal.ownership",
         "dev.fanout.internal.bridge",
+        "dev.fanout.internal.plan",
+        "dev.fanout.internal.schedule",
     };
 
     private static final String DOCUMENT_CLASS = "dev\\.fanout\\..*[Dd]ocument.*";
@@ -93,7 +96,7 @@ class ArchitectureTest {
 
     /** Helpers that the API shares with the other modules, such as the one table of SQLStates. */
     private static final DescribedPredicate<JavaClass> HELPERS =
-            belongToAnyOf(SqlState.class, Units.class, CauseChain.class, JsonText.class);
+            belongToAnyOf(SqlState.class, Units.class, CauseChain.class, JsonText.class, NotImplementedException.class);
 
     /** The store's audits of SQL tables implement and use these. */
     private static final DescribedPredicate<JavaClass> TABLE_AUDITS =
@@ -264,7 +267,8 @@ class ArchitectureTest {
             .that()
             .resideInAPackage("dev.fanout.internal..")
             .and()
-            .resideOutsideOfPackage("dev.fanout.internal.bridge")
+            // Schedules use the engine as an application would.
+            .resideOutsideOfPackages("dev.fanout.internal.bridge", "dev.fanout.internal.schedule")
             .should()
             .dependOnClassesThat(isFanout());
 
@@ -279,6 +283,7 @@ class ArchitectureTest {
             "handler",
             "ownership",
             "bridge",
+            "plan",
             "json",
             "runtime",
             "failure",
@@ -292,6 +297,7 @@ class ArchitectureTest {
             "await",
             "relay",
             "timer",
+            "schedule",
             "retention",
             "delivery",
             "dispatch",
