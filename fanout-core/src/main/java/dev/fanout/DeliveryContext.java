@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout;
 
+import dev.fanout.internal.error.NotImplementedException;
 import java.util.Optional;
 
 /**
@@ -48,8 +49,7 @@ public interface DeliveryContext {
      * @since 0.14.0
      */
     default Optional<String> currentTenant() {
-        // ContextTenant recognizes this message.
-        throw new UnsupportedOperationException("DeliveryContext.currentTenant() is not implemented");
+        throw new NotImplementedException("DeliveryContext.currentTenant()");
     }
 
     /**

@@ -50,16 +50,29 @@ public final class StartRefusedException extends FanoutException {
     }
 
     /**
-     * Creates a refusal whose message ends with its remedy.
+     * As {@link #of(String, String, Throwable)}, without a cause.
      *
-     * @param problem the rule and the values; a semicolon follows, unless it ends with a full stop or a colon
+     * @param problem the rule and the values
      * @param remedy what to do
      * @return the exception
      * @since 0.15.0
      */
     public static StartRefusedException of(String problem, String remedy) {
+        return of(problem, remedy, null);
+    }
+
+    /**
+     * Creates a refusal whose message ends with its remedy.
+     *
+     * @param problem the rule and the values; a semicolon follows, unless it ends with a full stop or a colon
+     * @param remedy what to do
+     * @param cause the cause, or null
+     * @return the exception
+     * @since 0.15.0
+     */
+    public static StartRefusedException of(String problem, String remedy, @Nullable Throwable cause) {
         String separator = problem.endsWith(".") || problem.endsWith(":") ? " " : "; ";
-        return new StartRefusedException(problem + separator + remedy, remedy, null);
+        return new StartRefusedException(problem + separator + remedy, remedy, cause);
     }
 
     /**

@@ -41,18 +41,19 @@ record TypedHandlers<T>(List<Route<?, T>> routes, @Nullable TransactionalReset<T
     void check(String child, @Nullable Filter declared, Codec codec) {
         String subject = "child '" + child + "' ";
         if (routes.isEmpty()) {
-            throw new StartRefusedException(subject + "has onReset(..), but no handler: add on(..)");
+            throw StartRefusedException.of(subject + "has onReset(..), but no handler:", "add on(..)");
         }
         if (declared != null && !declared.isAnyType()) {
-            throw new StartRefusedException(subject + "has a filter that names event types, but its handlers select"
-                    + " them: remove the filter, or start it with Filter.anyType()");
+            throw StartRefusedException.of(
+                    subject + "has a filter that names event types, but its handlers select" + " them:",
+                    "remove the filter, or start it with Filter.anyType()");
         }
         Set<String> seen = new HashSet<>();
         for (Route<?, T> route : routes) {
             EventType<?> type = route.type();
             if (!seen.add(type.name())) {
-                throw new StartRefusedException(
-                        subject + "has two handlers of '" + type + "': merge them, or declare another child");
+                throw StartRefusedException.of(
+                        subject + "has two handlers of '" + type + "':", "merge them, or declare another child");
             }
             try {
                 if (type.payloadClass() != Void.class) {

@@ -66,11 +66,8 @@ final class RebuildProblemFinder {
                         "the rebuild of " + name + " is failing"
                                 + held.map(ProblemText::naming).orElse(""),
                         firstLine(cause),
-                        (cause.contains("--cancel")
-                                        ? "Follow the advice in the cause."
-                                        : "Fix the cause; the rebuild retries by itself. To end it, run `fanout rebuild --cancel "
-                                                + name + "`.")
-                                + discard));
+                        "Fix the cause; the rebuild retries by itself. To end it, run `fanout rebuild --cancel " + name
+                                + "`." + discard));
     }
 
     /** Returns the event that holds a rebuild, or has failed last. */

@@ -243,17 +243,20 @@ public final class AppendRoutingTable {
 
     private static void checkStored(StreamSpec spec, Layout layout) {
         Layout.Stream stored = layout.stream(spec.name())
-                .orElseThrow(() -> new StartRefusedException("stream '" + spec.name()
-                        + "' is not stored yet: let one process that declares it reach the database with write access,"
-                        + " or wait until a slow first start has finished in the background"));
+                .orElseThrow(() -> StartRefusedException.of(
+                        "stream '" + spec.name() + "' is not stored yet:",
+                        "let one process that declares it reach the database with write access,"
+                                + " or wait until a slow first start has finished in the background"));
         stored.checkPartitions(spec.partitions());
         if (stored.partitioner() != spec.partitioner()) {
             DeclarationChanges.checkStream(spec, stored, layout);
         }
         if (!stored.entityTypes().containsAll(spec.entityTypes())) {
-            throw new StartRefusedException("stream '" + spec.name() + "' is declared with entities "
-                    + new TreeSet<>(spec.entityTypes()) + ", but only " + new TreeSet<>(stored.entityTypes())
-                    + " are stored yet: let one process that declares them reach the database with write access");
+            throw StartRefusedException.of(
+                    "stream '" + spec.name() + "' is declared with entities "
+                            + new TreeSet<>(spec.entityTypes()) + ", but only " + new TreeSet<>(stored.entityTypes())
+                            + " are stored yet:",
+                    "let one process that declares them reach the database with write access");
         }
     }
 }

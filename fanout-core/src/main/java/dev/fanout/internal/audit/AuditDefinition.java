@@ -42,8 +42,9 @@ public record AuditDefinition(
      */
     public static void check(ChildSpec<?> child, EngineConfig<?> config, List<? extends ChildSpec<?>> children) {
         if (config.shadowAudits().containsKey(child.name())) {
-            throw new StartRefusedException("a child and a shadow audit are both named '" + child.name()
-                    + "': rename the audit, or declare it on the child with audit(..)");
+            throw StartRefusedException.of(
+                    "a child and a shadow audit are both named '" + child.name() + "':",
+                    "rename the audit, or declare it on the child with audit(..)");
         }
         if (child.auditSettings() != null) {
             of(child, config, children).checkRepair();

@@ -3,6 +3,7 @@ package dev.fanout.internal.call;
 
 import dev.fanout.AppendRefusedException;
 import dev.fanout.DeliveryContext;
+import dev.fanout.internal.error.NotImplementedException;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -19,7 +20,7 @@ public final class ContextTenant {
             var _ = context.currentTenant();
             return true;
         } catch (RuntimeException failure) { // an implementation may throw outside a request
-            return !"DeliveryContext.currentTenant() is not implemented".equals(failure.getMessage());
+            return !(failure instanceof NotImplementedException);
         }
     }
 

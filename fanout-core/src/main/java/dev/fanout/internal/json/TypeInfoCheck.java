@@ -3,6 +3,7 @@ package dev.fanout.internal.json;
 
 import com.fasterxml.jackson.annotation.JsonCreator;
 import dev.fanout.CodecException;
+import dev.fanout.internal.problem.RefusalReason;
 import java.lang.reflect.Executable;
 import java.lang.reflect.Field;
 import java.lang.reflect.GenericArrayType;
@@ -72,7 +73,8 @@ final class TypeInfoCheck {
             } else if (type.isSealed()) {
                 // The field stays unchecked, because the next payload may enclose it in another class.
                 if (!decodesAsBean(payload)) {
-                    throw new CodecException(describe(owner, field, "would lose its class", type), null);
+                    throw RefusalReason.SEALED_FIELD.mark(
+                            new CodecException(describe(owner, field, "would lose its class", type), null));
                 }
             } else if (fields.remove(field) != null && !decodesAsBean(payload)) {
                 LOG.warn("{}", describe(owner, field, "cannot be decoded", type));

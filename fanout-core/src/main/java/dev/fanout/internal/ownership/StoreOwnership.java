@@ -13,6 +13,7 @@ import dev.fanout.internal.problem.RemedyText;
 import dev.fanout.internal.store.Promotions;
 import dev.fanout.internal.store.Promotions.StoreClaim;
 import dev.fanout.internal.store.Storage;
+import dev.fanout.internal.store.StoredCauses;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
@@ -42,8 +43,6 @@ public final class StoreOwnership {
     private static final Duration TAKEOVER_WAIT = INTERVAL.plusSeconds(1);
 
     private static final int ATTEMPTS = 5;
-    /** A problem that release 0.13 stored has other words before these. */
-    private static final String REFUSED = "writes nothing, because ";
 
     private final ManagedStore store;
     private final String description;
@@ -248,13 +247,13 @@ public final class StoreOwnership {
                         + ". Only if losing the other's data is acceptable, run `fanout upgraded` (moved database),"
                         + " `fanout restored` (restored) or `fanout rebuild --force " + RemedyText.argument(child)
                         + "`.";
-        Problem problem = ProblemKind.FOREIGN_STORE.problem(child, "it " + REFUSED + why, remedy);
+        Problem problem = ProblemKind.FOREIGN_STORE.problem(child, "it " + StoredCauses.WRITES_NOTHING + why, remedy);
         return new Verdict(false, others, Optional.of(problem));
     }
 
     /** Returns whether a problem says that its child writes nothing. Several databases that all write have the same kind. */
     public static boolean isRefusal(Problem problem) {
-        return ProblemKind.FOREIGN_STORE.is(problem) && problem.cause().contains(REFUSED);
+        return ProblemKind.FOREIGN_STORE.is(problem) && problem.cause().contains(StoredCauses.WRITES_NOTHING);
     }
 
     /** Returns whether a marker's text names writers, and this database is not among them. */

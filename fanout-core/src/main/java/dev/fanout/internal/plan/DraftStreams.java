@@ -54,11 +54,9 @@ final class DraftStreams {
         FanoutException unreadable = source.failure();
         guessed = unreadable != null;
         if (unreadable != null && !source.mayGuess()) {
-            String remedy =
-                    "Start again when the database is available, or declare fanout.streams." + name + ".entities";
-            throw new StartRefusedException(
-                    "cannot read which stream carries " + entities + ": " + unreadable.getMessage() + ". " + remedy,
-                    remedy,
+            throw StartRefusedException.of(
+                    "cannot read which stream carries " + entities + ": " + unreadable.getMessage() + ".",
+                    "Start again when the database is available, or declare fanout.streams." + name + ".entities",
                     unreadable);
         }
         StreamSpec stream = has(name)

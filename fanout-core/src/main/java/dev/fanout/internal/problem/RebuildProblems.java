@@ -74,8 +74,8 @@ public final class RebuildProblems {
         String cancel = "`fanout rebuild --cancel " + child + "`";
         return switch (blocker) {
             case FAILURE ->
-                "Nothing has changed. Remove the cause; fanout tries again within a minute."
-                        + (cause.contains("--cancel") ? "" : " To end the rebuild, run " + cancel + ".");
+                "Nothing has changed. Remove the cause; fanout tries again within a minute. To end the rebuild, run "
+                        + cancel + ".";
             case FEWER_ROWS ->
                 "Run " + cancel + ". Only if losing these rows is acceptable, run `fanout rebuild --accept-fewer-rows "
                         + child + "` instead.";

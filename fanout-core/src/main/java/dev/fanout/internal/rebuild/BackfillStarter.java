@@ -120,8 +120,9 @@ public final class BackfillStarter<T> implements Worker {
         UpstreamChain.requireComplete(spec, planner.engineConfig(), planner.childRegistry(), layout);
         if (IntStream.range(0, layout.stream(child.stream()).orElseThrow().partitions())
                 .anyMatch(at -> store.cursors().cursor(child, at).counts().sum() > 0)) {
-            throw new StartRefusedException("an earlier release has delivered events to handler '" + name
-                    + "', which its history would repeat; run `fanout rebuild " + name + "`");
+            throw StartRefusedException.of(
+                    "an earlier release has delivered events to handler '" + name + "', which its history would repeat",
+                    "run `fanout rebuild " + name + "`");
         }
         String epoch = AttachmentEpochs.historyBackfill(DeclarationMapper.epoch(store.platform()));
         inclusions.backfill(new RebuildRecords.Order(name, Rebuild.Form.IN_PLACE, false, false, epoch), child.no());

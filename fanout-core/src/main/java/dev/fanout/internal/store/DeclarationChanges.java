@@ -35,21 +35,25 @@ public final class DeclarationChanges {
      */
     public static void checkStream(StreamSpec declared, Layout.Stream stored, Layout layout) {
         if (declared.partitioner() != stored.partitioner() || declared.lane() != stored.lane()) {
-            throw new StartRefusedException("stream " + stored.name() + " is declared with partitioner="
-                    + declared.partitioner() + ", lane=" + declared.lane() + ", but stored with partitioner="
-                    + stored.partitioner() + ", lane=" + stored.lane()
-                    + ": neither can change. Declare the stored values. To replace the stream, declare a second"
-                    + " stream beside it, with children that also have new names; they receive only later events."
-                    + " When the old children have caught up, remove them and the old stream from the declarations,"
-                    + " and call deleteStream(\"" + stored.name() + "\")");
+            throw StartRefusedException.of(
+                    "stream " + stored.name() + " is declared with partitioner="
+                            + declared.partitioner() + ", lane=" + declared.lane() + ", but stored with partitioner="
+                            + stored.partitioner() + ", lane=" + stored.lane()
+                            + ": neither can change.",
+                    "Declare the stored values. To replace the stream, declare a second"
+                            + " stream beside it, with children that also have new names; they receive only later events."
+                            + " When the old children have caught up, remove them and the old stream from the declarations,"
+                            + " and call deleteStream(\"" + stored.name() + "\")");
         }
         Optional<Attachment> link = layout.feeding(stored);
         if (link.isPresent() && !declared.entityTypes().isEmpty()) {
-            throw new StartRefusedException("stream " + stored.name() + " is declared with entities "
-                    + new TreeSet<>(declared.entityTypes()) + ", but is stored as a child of stream '"
-                    + streamName(link.get().stream(), layout)
-                    + "': a stream with a parent takes no appends. Declare a new stream for the entity types, or first"
-                    + " call children().detach(\"" + link.get().child() + "\")");
+            throw StartRefusedException.of(
+                    "stream " + stored.name() + " is declared with entities "
+                            + new TreeSet<>(declared.entityTypes()) + ", but is stored as a child of stream '"
+                            + streamName(link.get().stream(), layout)
+                            + "': a stream with a parent takes no appends.",
+                    "Declare a new stream for the entity types, or first" + " call children().detach(\""
+                            + link.get().child() + "\")");
         }
     }
 
@@ -66,13 +70,16 @@ public final class DeclarationChanges {
         String target = stored.target().isPresent() ? streamName(stored.target().getAsInt(), layout) : null;
         boolean kindFits = declared.kind().equals(stored.kind()) || isKindChange(declared.kind(), stored);
         if (!kindFits || !declared.stream().equals(stream) || !Objects.equals(declared.target(), target)) {
-            throw new StartRefusedException("child " + declared.name() + " is declared with "
-                    + settings(declared.stream(), declared.kind(), declared.target()) + ", but stored with "
-                    + settings(stream, stored.kind(), target)
-                    + ": its cursor cannot be kept. Declare the stored values, or start it afresh: call"
-                    + " children().detach(\"" + stored.child() + "\") in a process that runs the previous declaration"
-                    + " or does not declare the child, then start this process and call children().attach(\""
-                    + declared.name() + "\")");
+            throw StartRefusedException.of(
+                    "child " + declared.name() + " is declared with "
+                            + settings(declared.stream(), declared.kind(), declared.target()) + ", but stored with "
+                            + settings(stream, stored.kind(), target)
+                            + ": its cursor cannot be kept.",
+                    "Declare the stored values, or start it afresh: call"
+                            + " children().detach(\"" + stored.child()
+                            + "\") in a process that runs the previous declaration"
+                            + " or does not declare the child, then start this process and call children().attach(\""
+                            + declared.name() + "\")");
         }
     }
 
@@ -93,10 +100,11 @@ public final class DeclarationChanges {
      */
     public static void checkFilter(Declaration.Child declared, @Nullable String stored) {
         if (!Objects.equals(declared.filter(), stored)) {
-            throw new StartRefusedException("child " + declared.name() + " is declared with filter="
-                    + declared.filter() + ", but stored with filter=" + stored
-                    + ": attach(..) does not change a filter. Declare the child in the builder, which replaces the"
-                    + " filter and keeps the cursor");
+            throw StartRefusedException.of(
+                    "child " + declared.name() + " is declared with filter="
+                            + declared.filter() + ", but stored with filter=" + stored
+                            + ": attach(..) does not change a filter.",
+                    "Declare the child in the builder, which replaces the" + " filter and keeps the cursor");
         }
     }
 
@@ -134,14 +142,17 @@ public final class DeclarationChanges {
         Optional<Stored> own = find(declared.name(), all);
         if (own.isEmpty()) {
             currentName(from, all).ifPresent(current -> {
-                throw new StartRefusedException(refused + "that child is now named '" + current
-                        + "'; declare renamedFrom(\"" + current + "\"), or remove renamedFrom to attach a new child");
+                throw StartRefusedException.of(
+                        refused + "that child is now named '" + current + "'",
+                        "declare renamedFrom(\"" + current + "\"), or remove renamedFrom to attach a new child");
             });
             return find(from, all).isPresent();
         }
         if (isAttached(from, all) && isAttached(declared.name(), all)) {
-            throw new StartRefusedException(refused + "both children are attached. Remove renamedFrom to keep both, or"
-                    + " call children().detach(..) for the child whose cursor you do not need");
+            throw StartRefusedException.of(
+                    refused + "both children are attached.",
+                    "Remove renamedFrom to keep both, or"
+                            + " call children().detach(..) for the child whose cursor you do not need");
         }
         return isAttached(from, all);
     }
@@ -174,12 +185,15 @@ public final class DeclarationChanges {
     public static void checkNewName(String child, String newName, List<Stored> all, boolean hasWork) {
         String refused = "child " + child + " is not renamed to '" + newName + "': ";
         if (isAttached(newName, all)) {
-            throw new StartRefusedException(refused + "a child of that name is attached; choose another name, or first"
-                    + " call children().detach(\"" + newName + "\")");
+            throw StartRefusedException.of(
+                    refused + "a child of that name is attached",
+                    "choose another name, or first" + " call children().detach(\"" + newName + "\")");
         }
         if (hasWork) {
-            throw new StartRefusedException(refused + "a detached child of that name still has queue instances, or is"
-                    + " dropping a generation; choose another name");
+            throw StartRefusedException.of(
+                    refused + "a detached child of that name still has queue instances, or is"
+                            + " dropping a generation",
+                    "choose another name");
         }
         currentName(newName, all).filter(current -> !current.equals(child)).ifPresent(current -> {
             throw new StartRefusedException(refused + reserved(newName, current));

@@ -30,11 +30,12 @@ public record InclusionRules(Layout layout, Map<Integer, List<Integer>> sources)
         /** Refuses the move if the child has too many unread records. A store MUST call it before it takes a lock. */
         public void checkBacklog(long unread) {
             if (unread > MAX_UNREAD) {
-                throw new StartRefusedException(
+                throw StartRefusedException.of(
                         "handler or queue '" + child + "' cannot gain an entity type while it has"
                                 + " over " + MAX_UNREAD
                                 + " unread records, because copying them would stop all delivery. Nothing"
-                                + " was changed. Give the new methods a second handler name, or deploy them when it has caught up");
+                                + " was changed.",
+                        "Give the new methods a second handler name, or deploy them when it has caught up");
             }
         }
     }
@@ -143,18 +144,21 @@ public record InclusionRules(Layout layout, Map<Integer, List<Integer>> sources)
 
     /** Returns the refusal of a rebuild that would miss included events. */
     public static StartRefusedException notYet(String child) {
-        return new StartRefusedException(
+        return StartRefusedException.of(
                 "child '" + child + "' cannot replay the history yet: its stream includes others"
                         + " only once its rebuilds have ended, and the child must first pass the events from before that."
-                        + " Nothing was changed. Try again when it has caught up");
+                        + " Nothing was changed.",
+                "Try again when it has caught up");
     }
 
     /** Returns the refusal to move a queue one of whose instances needs records from before the cursor, which a move does not copy. */
     public static StartRefusedException lagging(Move move, String tenant, String instance) {
-        return new StartRefusedException("queue '" + move.child() + "' cannot gain an entity type while its instance "
-                + JsonText.quoted(instance) + " of tenant " + JsonText.quoted(tenant)
-                + " lags or is blocked. Nothing was changed. Let the previous release run until that instance has caught"
-                + " up, as `fanout status` shows, or remove the instance. Then start again");
+        return StartRefusedException.of(
+                "queue '" + move.child() + "' cannot gain an entity type while its instance "
+                        + JsonText.quoted(instance) + " of tenant " + JsonText.quoted(tenant)
+                        + " lags or is blocked. Nothing was changed.",
+                "Let the previous release run until that instance has caught"
+                        + " up, as `fanout status` shows, or remove the instance. Then start again");
     }
 
     private List<String> names(List<Integer> streams) {

@@ -144,10 +144,12 @@ public record Layout(
          */
         public void checkPartitions(int declared) {
             if (declared != partitions && !isRepartitioned()) {
-                throw new StartRefusedException("stream " + name + " is stored with partitions=" + partitions
-                        + " and declared with partitions="
-                        + declared + "; stored settings win: declare the same, or first call repartition(\"" + name
-                        + "\", " + declared + ") in a process that declares " + partitions + " or omits the stream");
+                throw StartRefusedException.of(
+                        "stream " + name + " is stored with partitions=" + partitions
+                                + " and declared with partitions="
+                                + declared + "; stored settings win:",
+                        "declare the same, or first call repartition(\"" + name + "\", " + declared
+                                + ") in a process that declares " + partitions + " or omits the stream");
             }
         }
 
@@ -429,9 +431,10 @@ public record Layout(
      */
     public void checkMayRebuild(Attachment attachment) {
         if (barriers.containsKey(attachment.no())) {
-            throw new StartRefusedException("child '" + attachment.child() + "' cannot be rebuilt yet: it has not"
-                    + " finished the records from before its stream was repartitioned. Wait until it has, or detach"
-                    + " it, attach it at the tail and then rebuild it");
+            throw StartRefusedException.of(
+                    "child '" + attachment.child() + "' cannot be rebuilt yet: it has not"
+                            + " finished the records from before its stream was repartitioned.",
+                    "Wait until it has, or detach" + " it, attach it at the tail and then rebuild it");
         }
     }
 

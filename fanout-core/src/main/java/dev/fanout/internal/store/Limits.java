@@ -29,8 +29,9 @@ public final class Limits {
      */
     public static void checkChildren(String stream, long children) {
         if (children > CHILDREN) {
-            throw new StartRefusedException("stream '" + stream + "' has " + children + " children; at most " + CHILDREN
-                    + " are allowed: detach one, or move some to a child stream");
+            throw StartRefusedException.of(
+                    "stream '" + stream + "' has " + children + " children; at most " + CHILDREN + " are allowed:",
+                    "detach one, or move some to a child stream");
         }
     }
 }

@@ -45,6 +45,9 @@ public final class StoredCauses {
     /** Starts a further exception in a failure's text. */
     public static final String CAUSED_BY = "\nCaused by: ";
 
+    /** Occurs in the cause of a {@code foreign_store} problem whose child is refused. Release 0.13 stored other words before it. */
+    public static final String WRITES_NOTHING = "writes nothing, because ";
+
     /** Starts the cause of a rebuild that is retrying the reset of its store. */
     public static final String RESET_FAILED = "the store can't be emptied: ";
 

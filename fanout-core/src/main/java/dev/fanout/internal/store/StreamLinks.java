@@ -40,19 +40,23 @@ final class StreamLinks {
         stored.feeding(target)
                 .filter(link -> !link.child().equals(child.name()))
                 .ifPresent(other -> {
-                    throw new StartRefusedException("stream '" + target.name() + "' is stored as a child of stream '"
-                            + stream(other) + "' (by child '" + other.child() + "') and declared as one of '"
-                            + child.stream()
-                            + "' (by child '" + child.name()
-                            + "'): an entity must reach it by one way only. Declare renamedFrom(\""
-                            + other.child() + "\") if it is the same child, or first call children().detach(\""
-                            + other.child() + "\")");
+                    throw StartRefusedException.of(
+                            "stream '" + target.name() + "' is stored as a child of stream '"
+                                    + stream(other) + "' (by child '" + other.child() + "') and declared as one of '"
+                                    + child.stream()
+                                    + "' (by child '" + child.name()
+                                    + "'): an entity must reach it by one way only.",
+                            "Declare renamedFrom(\""
+                                    + other.child() + "\") if it is the same child, or first call children().detach(\""
+                                    + other.child() + "\")");
                 });
         if (!target.entityTypes().isEmpty()) {
-            throw new StartRefusedException("stream '" + target.name() + "' is stored with entities "
-                    + new TreeSet<>(target.entityTypes()) + " and declared as a child of stream '" + child.stream()
-                    + "' (by child '" + child.name() + "'): a stream with a parent takes no appends;"
-                    + " use a stream of another name");
+            throw StartRefusedException.of(
+                    "stream '" + target.name() + "' is stored with entities "
+                            + new TreeSet<>(target.entityTypes()) + " and declared as a child of stream '"
+                            + child.stream()
+                            + "' (by child '" + child.name() + "'): a stream with a parent takes no appends",
+                    "use a stream of another name");
         }
     }
 

@@ -40,9 +40,10 @@ public final class Upstream {
                 .filter(one -> one.state() == State.DETACHED)
                 .findFirst()
                 .ifPresent(gone -> {
-                    throw new StartRefusedException(
+                    throw StartRefusedException.of(
                             "child '" + child.child() + "' is not rebuilt: its events come by child '"
-                                    + gone.attachment().child() + "', which is detached; attach that first");
+                                    + gone.attachment().child() + "', which is detached",
+                            "attach that first");
                 });
     }
 

@@ -103,10 +103,12 @@ public record EngineConfig<T>(
     public ChildFilter childFilter(ChildSpec<T> child) {
         String function = child.filterFunction();
         if (function != null && !filters.containsKey(function)) {
-            throw new StartRefusedException("child '" + child.name() + "' filters by the function '" + function
-                    + "', which is not registered; registered functions: " + new TreeSet<>(filters.keySet())
-                    + ": register it with filter(\"" + function + "\", ..), or select an event type with"
-                    + " filter(Filter.type(\"" + function + "\"))");
+            throw StartRefusedException.of(
+                    "child '" + child.name() + "' filters by the function '" + function
+                            + "', which is not registered; registered functions: " + new TreeSet<>(filters.keySet())
+                            + ":",
+                    "register it with filter(\"" + function + "\", ..), or select an event type with"
+                            + " filter(Filter.type(\"" + function + "\"))");
         }
         upcasters.checkFilter(child.name(), child.filter());
         return new ChildFilter(child.filter(), function == null ? null : filters.get(function));

@@ -84,11 +84,11 @@ public final class ImpliedHistory {
                 store.tableCopies().orElseThrow().filledWithHistory(tables, roots, storedTypes(spec, config));
         // MUST ask again: another replica may have attached the child meanwhile, and its backfill has written the rows.
         if (!filled.isEmpty() && isNew(spec, store)) {
-            throw new StartRefusedException(
+            throw StartRefusedException.of(
                     "the handler '" + spec.name() + "' is new, so it would apply the stored events to its"
                             + " tables, but " + filled
-                            + " already have rows, which may count the same events. Nothing was changed."
-                            + " If you have renamed the handler, declare renamedFrom with its former name."
+                            + " already have rows, which may count the same events. Nothing was changed.",
+                    "If you have renamed the handler, declare renamedFrom with its former name."
                             + " If it takes over from other code, such as an @EventListener, deploy it once without tables, so that it keeps"
                             + " the rows and receives only new events, and then add tables. A later rebuild keeps only what the events produce."
                             + " If the stored events produce all the rows, empty the tables with truncate."

@@ -97,13 +97,16 @@ public final class PropertySets {
         added.removeIf(name -> before.contains(name) || !Collections.disjoint(before, aliases.get(name)));
         if (!dropped.isEmpty() && !added.isEmpty()) {
             String type = reader.payload().getName();
-            throw new StartRefusedException(
+            throw StartRefusedException.of(
                     """
                     the handler '%s' reads '%s' as %s, which drops the properties %s and adds %s, so renamed values \
-                    would arrive empty. Nothing was changed. Keep the stored name with @JsonProperty("%6$s"), or add \
-                    an upcaster. @JsonAlias("%6$s") is safe only if no older release reads the new events, also after \
-                    a rollback. For an unrelated removal, add @JsonIgnoreProperties("%6$s") to the class\
-                    """.formatted(reader.child(), reader.route(), type, dropped, added, dropped.getFirst()));
+                    would arrive empty. Nothing was changed.\
+                    """.formatted(reader.child(), reader.route(), type, dropped, added),
+                    """
+                    Keep the stored name with @JsonProperty("%1$s"), or add an upcaster. @JsonAlias("%1$s") is safe \
+                    only if no older release reads the new events, also after a rollback. For an unrelated removal, \
+                    add @JsonIgnoreProperties("%1$s") to the class\
+                    """.formatted(dropped.getFirst()));
         }
     }
 }

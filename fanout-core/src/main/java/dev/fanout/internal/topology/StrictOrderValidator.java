@@ -47,11 +47,11 @@ public final class StrictOrderValidator {
                                     && one.partitioner() == Partitioner.ENTITY
                                     && one.partitions() > 1));
             if (isRefused) {
-                throw new StartRefusedException(
+                throw StartRefusedException.of(
                         "child '" + child.name() + "' declares " + option + ", but its events pass"
                                 + " through stream '" + name
-                                + "', whose partitions keep no order across entities; use a stream with"
-                                + " one partition or partitioned by tenant, or remove " + option);
+                                + "', whose partitions keep no order across entities",
+                        "use a stream with" + " one partition or partitioned by tenant, or remove " + option);
             }
         }
     }

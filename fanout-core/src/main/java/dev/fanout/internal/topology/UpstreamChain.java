@@ -72,9 +72,10 @@ public record UpstreamChain(String root, List<Link> links) {
                     + " declared here");
         }
         if (!unknown.isEmpty()) {
-            throw new StartRefusedException(
+            throw StartRefusedException.of(
                     "child '" + child.name() + "' can't be rebuilt by this process: its events pass through " + unknown
-                            + ", whose filters only other processes know; declare them here, too, as they are attached");
+                            + ", whose filters only other processes know",
+                    "declare them here, too, as they are attached");
         }
         return upstreamChain;
     }

@@ -60,7 +60,7 @@ public final class Upcasters {
         for (Upcaster upcaster : upcasters) {
             TypeRevision source = new TypeRevision(upcaster.type(), upcaster.revision());
             if (bySource.putIfAbsent(source, upcaster) != null) {
-                throw new StartRefusedException("two upcasters read " + source + ": keep one, or merge them");
+                throw StartRefusedException.of("two upcasters read " + source + ":", "keep one, or merge them");
             }
             currentRevisions.merge(upcaster.type(), upcaster.revision(), Math::max);
             currentRevisions.merge(upcaster.targetType(), upcaster.targetRevision(), Math::max);
@@ -84,8 +84,9 @@ public final class Upcasters {
         for (int revision = 1; revision < current; revision++) {
             TypeRevision source = new TypeRevision(type, revision);
             if (!bySource.containsKey(source)) {
-                throw new StartRefusedException("no upcaster reads " + source + ", although the type has revision "
-                        + current + ": register one, because a chain starts at revision 1 and has no gaps");
+                throw StartRefusedException.of(
+                        "no upcaster reads " + source + ", although the type has revision " + current + ":",
+                        "register one, because a chain starts at revision 1 and has no gaps");
             }
         }
     }
@@ -93,8 +94,10 @@ public final class Upcasters {
     private void checkReachable(TypeRevision source) {
         if (source.revision() > 1
                 && bySource.values().stream().map(TypeRevision::targetOf).noneMatch(source::equals)) {
-            throw new StartRefusedException("an upcaster reads " + source + ", which no upcaster produces because the"
-                    + " type was renamed before: continue the chain under the new name");
+            throw StartRefusedException.of(
+                    "an upcaster reads " + source + ", which no upcaster produces because the"
+                            + " type was renamed before:",
+                    "continue the chain under the new name");
         }
     }
 
@@ -104,8 +107,8 @@ public final class Upcasters {
             boolean isCycle = path.contains(at);
             path.add(at);
             if (isCycle) {
-                throw new StartRefusedException(
-                        "upcasters form a cycle: " + path + ". To reuse a type's name, rename to its next revision");
+                throw StartRefusedException.of(
+                        "upcasters form a cycle: " + path + ".", "To reuse a type's name, rename to its next revision");
             }
         }
     }
@@ -127,9 +130,11 @@ public final class Upcasters {
         for (String type : filter.types()) {
             String renamed = finalType(type, currentRevision(type));
             if (!filter.passesType(renamed)) {
-                throw new StartRefusedException("child '" + child + "' subscribes to '" + type
-                        + "', which an upcaster renames to '" + renamed
-                        + "': subscribe to the new name, because filters see the upcast event");
+                throw StartRefusedException.of(
+                        "child '" + child + "' subscribes to '" + type
+                                + "', which an upcaster renames to '" + renamed
+                                + "':",
+                        "subscribe to the new name, because filters see the upcast event");
             }
         }
     }

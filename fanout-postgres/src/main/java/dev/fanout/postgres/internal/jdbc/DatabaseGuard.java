@@ -57,9 +57,9 @@ public final class DatabaseGuard {
     public static void requirePostgres(Connection connection) throws SQLException {
         String product = connection.getMetaData().getDatabaseProductName();
         if (!"PostgreSQL".equals(product)) {
-            throw new StartRefusedException(
-                    "fanout needs PostgreSQL 15 or later, but the DataSource connects to " + product
-                            + ": use PostgreSQL, or in a test the testkit (with Spring Boot, @AutoConfigureFanout starts"
+            throw StartRefusedException.of(
+                    "fanout needs PostgreSQL 15 or later, but the DataSource connects to " + product + ":",
+                    "use PostgreSQL, or in a test the testkit (with Spring Boot, @AutoConfigureFanout starts"
                             + " PostgreSQL and @AutoConfigureRecordingAppender needs none)");
         }
     }

@@ -83,8 +83,9 @@ public final class DirectConnections {
         try {
             Class.forName("com.zaxxer.hikari.HikariCredentialsProvider");
         } catch (ClassNotFoundException older) {
-            throw new StartRefusedException(
-                    "fanout needs HikariCP 7.0 or later, but the application has an older one: upgrade com.zaxxer:HikariCP",
+            throw StartRefusedException.of(
+                    "fanout needs HikariCP 7.0 or later, but the application has an older one:",
+                    "upgrade com.zaxxer:HikariCP",
                     older);
         }
     }

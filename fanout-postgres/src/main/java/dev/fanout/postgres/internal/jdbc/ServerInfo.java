@@ -55,18 +55,20 @@ public record ServerInfo(
 
     private static void refuseUnsupportedSettings(Connection connection, ResultSet row) throws SQLException {
         if (connection.isReadOnly()) {
-            throw RefusalReason.READ_ONLY.mark(
-                    new StartRefusedException("the DataSource returns read-only connections, and the store writes:"
-                            + " remove readOnly=true from the JDBC URL and from the pool's settings"));
+            throw RefusalReason.READ_ONLY.mark(StartRefusedException.of(
+                    "the DataSource returns read-only connections, and the store writes:",
+                    "remove readOnly=true from the JDBC URL and from the pool's settings"));
         }
         if (!row.getBoolean("array_nulls")) {
-            throw new StartRefusedException("array_nulls is off, so the server would read a null in an array parameter"
-                    + " as the text NULL: set array_nulls to on for this role or database");
+            throw StartRefusedException.of(
+                    "array_nulls is off, so the server would read a null in an array parameter" + " as the text NULL:",
+                    "set array_nulls to on for this role or database");
         }
         // Only the first installation parses a string literal with a backslash.
         if (!row.getBoolean("standard_strings") && !row.getBoolean("has_history")) {
-            throw new StartRefusedException("standard_conforming_strings is off, and the schema cannot be installed"
-                    + " that way: set standard_conforming_strings to on for this role or database");
+            throw StartRefusedException.of(
+                    "standard_conforming_strings is off, and the schema cannot be installed" + " that way:",
+                    "set standard_conforming_strings to on for this role or database");
         }
     }
 
@@ -77,13 +79,13 @@ public record ServerInfo(
      */
     public ServerInfo check() {
         if (version < MIN_VERSION) {
-            throw new StartRefusedException(
-                    "PostgreSQL " + displayVersion + " is older than 15, the oldest supported: upgrade");
+            throw StartRefusedException.of(
+                    "PostgreSQL " + displayVersion + " is older than 15, the oldest supported:", "upgrade");
         }
         if (readOnly) {
-            throw RefusalReason.READ_ONLY.mark(
-                    new StartRefusedException("sessions of role " + role + " are read-only, and a store writes:"
-                            + " set default_transaction_read_only to off, and the pool's read-only flag"));
+            throw RefusalReason.READ_ONLY.mark(StartRefusedException.of(
+                    "sessions of role " + role + " are read-only, and a store writes:",
+                    "set default_transaction_read_only to off, and the pool's read-only flag"));
         }
         return this;
     }

@@ -9,6 +9,7 @@ import dev.fanout.internal.store.StoredCauses;
 import dev.fanout.jdbc.internal.NamedStatement;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
 import dev.fanout.postgres.internal.rebuild.PostgresTableCopies.State;
+import dev.fanout.postgres.internal.rebuild.TableSwitch.Abandoned.Reason;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -38,13 +39,13 @@ record SwitchAttempts(StoreContext context) {
     /** Returns false unless the rebuild has copies, and has yet to switch. */
     boolean failed(Connection connection, String child, State state, FanoutException failure) throws SQLException {
         if (failure instanceof TableSwitch.Abandoned abandoned) {
-            if (COPIES_BEHIND.equals(failure.getMessage())
+            if (abandoned.reason == Reason.COPIES_BEHIND
                     && state.switchAttempts() >= ATTEMPTS_WITHOUT_CAUSE
                     && !state.lacksRows()) {
                 String cause = StoredCauses.WRONG_GENERATION + COPIES_BEHIND;
                 return store(connection, state.no(), Blocker.FAILURE, cause, MAX_PAUSE_WITHOUT_CAUSE);
             }
-            return abandoned.losesRows
+            return abandoned.reason == Reason.LOSES_ROWS
                     ? store(connection, state.no(), Blocker.FEWER_ROWS, failure.getMessage(), MAX_PAUSE)
                     : store(connection, state.no(), null, null, MAX_PAUSE_WITHOUT_CAUSE);
         }

@@ -52,11 +52,17 @@ final class TableSwitch {
     static final class Abandoned extends FanoutException {
         private static final long serialVersionUID = 1L;
 
-        final boolean losesRows;
+        enum Reason {
+            LACKS_EVENTS,
+            COPIES_BEHIND,
+            LOSES_ROWS
+        }
 
-        Abandoned(String why, boolean losesRows) {
+        final Reason reason;
+
+        Abandoned(Reason reason, String why) {
             super(why);
-            this.losesRows = losesRows;
+            this.reason = reason;
         }
     }
 
@@ -152,7 +158,7 @@ final class TableSwitch {
                         counts.copies().get(at)))
                 .toList());
         if (loss.isPresent() && !counted) {
-            throw new Abandoned(loss.get(), true);
+            throw new Abandoned(Abandoned.Reason.LOSES_ROWS, loss.get());
         }
     }
 

@@ -147,9 +147,12 @@ public final class EmptiedSchema implements EmptiedSchemas {
         String recorded =
                 checks.column(connection, "schema/read-version-comment").getFirst();
         if (recorded == null || Integer.parseInt(recorded) > KnownMigrations.latest()) {
-            throw new StartRefusedException("schema " + context.schema().value() + " has lost the rows of "
-                    + String.join(", ", state.emptied()) + ", and another release has installed it, so its version is"
-                    + " unknown: restore the database from a backup. In a test, drop the schema once");
+            throw StartRefusedException.of(
+                    "schema " + context.schema().value() + " has lost the rows of "
+                            + String.join(", ", state.emptied())
+                            + ", and another release has installed it, so its version is"
+                            + " unknown:",
+                    "restore the database from a backup. In a test, drop the schema once");
         }
         return Integer.parseInt(recorded);
     }
@@ -170,10 +173,12 @@ public final class EmptiedSchema implements EmptiedSchemas {
     }
 
     private StartRefusedException refusal(State state, String why) {
-        return new StartRefusedException("schema " + context.schema().value() + " has lost the rows of "
-                + String.join(", ", state.emptied()) + ", but " + why
-                + ". Restore the database from a backup. In a test, empty all tables of the schema together, and"
-                + " connect as their owner");
+        return StartRefusedException.of(
+                "schema " + context.schema().value() + " has lost the rows of "
+                        + String.join(", ", state.emptied()) + ", but " + why
+                        + ".",
+                "Restore the database from a backup. In a test, empty all tables of the schema together, and"
+                        + " connect as their owner");
     }
 
     /** Registers the declaration in the connection's transaction, and begins an incarnation unless another process has. */

@@ -53,8 +53,9 @@ public final class HostedMigration implements AutoCloseable {
     public void refuseSharedHistory(String table) throws SQLException {
         String schema = context.schema().value();
         if (table.equals(Migrations.HISTORY) && schema.equals(connection.getSchema())) {
-            throw new StartRefusedException("schema " + schema + " is also Flyway's default schema, and fanout needs a"
-                    + " schema of its own: give fanout another schema, or remove this one from Flyway's settings");
+            throw StartRefusedException.of(
+                    "schema " + schema + " is also Flyway's default schema, and fanout needs a" + " schema of its own:",
+                    "give fanout another schema, or remove this one from Flyway's settings");
         }
     }
 
@@ -62,11 +63,12 @@ public final class HostedMigration implements AutoCloseable {
     public void migrate(Settings settings, List<StreamSpec> streams) throws SQLException {
         List<String> owner = checks.column(connection, "schema/find-other-owner");
         if (!owner.isEmpty()) {
-            throw new StartRefusedException("the tables of schema "
-                    + context.schema().value() + " belong to role "
-                    + owner.getFirst() + ", so " + tool + "'s role " + roleOf(connection)
-                    + " cannot upgrade them: run " + tool
-                    + " as their owner, or grant the owner's role to " + tool + "'s role");
+            throw StartRefusedException.of(
+                    "the tables of schema "
+                            + context.schema().value() + " belong to role "
+                            + owner.getFirst() + ", so " + tool + "'s role " + roleOf(connection)
+                            + " cannot upgrade them:",
+                    "run " + tool + " as their owner, or grant the owner's role to " + tool + "'s role");
         }
         StoreOpener opener = new StoreOpener(context, MigrationMode.MIGRATE);
         Layout stored;
@@ -76,10 +78,11 @@ public final class HostedMigration implements AutoCloseable {
             if (!RefusalReason.SCHEMA_NOT_PREPARED.matches(e)) {
                 throw e;
             }
-            throw new StartRefusedException(
+            throw StartRefusedException.of(
                     tool + "'s role " + roleOf(connection) + " may not migrate schema "
                             + context.schema().value()
-                            + ": grant it CREATE on the database, or create the schema with that role as its owner",
+                            + ":",
+                    "grant it CREATE on the database, or create the schema with that role as its owner",
                     e.getCause() == null ? e : e.getCause());
         }
         List<StreamSpec> missing = streams.stream()

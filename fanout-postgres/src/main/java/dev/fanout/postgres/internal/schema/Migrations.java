@@ -50,8 +50,9 @@ record Migrations(StoreContext storeContext, MigrationMode mode) {
 
     private static final Logger LOG = LoggerFactory.getLogger(Migrations.class);
 
-    private static final String OWN_SCHEMA =
-            ": fanout needs a schema of its own. Remove the call of schema(..) to use the default, fanout, or name a schema"
+    private static final String OWN_SCHEMA = ": fanout needs a schema of its own.";
+    private static final String CHOOSE_SCHEMA =
+            "Remove the call of schema(..) to use the default, fanout, or name a schema"
                     + " that is empty or does not exist yet";
 
     private record AppliedMigration(String version, String script, int checksum, boolean success, boolean required) {}
@@ -114,23 +115,29 @@ record Migrations(StoreContext storeContext, MigrationMode mode) {
         List<String> found =
                 storeContext.call(what, "schema/foreign-objects", call -> call.query(row -> row.getString(1)));
         if (!found.isEmpty()) {
-            throw new StartRefusedException("schema " + schema() + " already holds other objects, such as "
-                    + String.join(", ", found) + OWN_SCHEMA);
+            throw StartRefusedException.of(
+                    "schema " + schema() + " already holds other objects, such as " + String.join(", ", found)
+                            + OWN_SCHEMA,
+                    CHOOSE_SCHEMA);
         }
     }
 
     private void compare(List<Migration> wanted, List<AppliedMigration> applied) {
         if (!applied.isEmpty()
                 && !applied.getFirst().script().equals(wanted.getFirst().script())) {
-            throw new StartRefusedException("schema " + schema() + " holds another application's Flyway history, which"
-                    + " begins with " + applied.getFirst().script() + OWN_SCHEMA);
+            throw StartRefusedException.of(
+                    "schema " + schema() + " holds another application's Flyway history, which" + " begins with "
+                            + applied.getFirst().script() + OWN_SCHEMA,
+                    CHOOSE_SCHEMA);
         }
         for (int i = applied.size() - 1; i >= wanted.size(); i--) {
             if (applied.get(i).required()) {
-                throw new StartRefusedException("schema " + schema() + " requires version "
-                        + applied.get(i).version()
-                        + ", newer than this release, which knows version "
-                        + wanted.getLast().version() + ": upgrade fanout-postgres in this process");
+                throw StartRefusedException.of(
+                        "schema " + schema() + " requires version "
+                                + applied.get(i).version()
+                                + ", newer than this release, which knows version "
+                                + wanted.getLast().version() + ":",
+                        "upgrade fanout-postgres in this process");
             }
         }
         for (int i = 0; i < Math.min(applied.size(), wanted.size()); i++) {
@@ -140,14 +147,18 @@ record Migrations(StoreContext storeContext, MigrationMode mode) {
 
     private void compare(Migration wanted, AppliedMigration applied) {
         if (!applied.success()) {
-            throw new StartRefusedException("migration " + applied.script() + " of schema " + schema()
-                    + " once failed: see its row in " + schema() + "." + HISTORY + ", repair, and remove the row");
+            throw StartRefusedException.of(
+                    "migration " + applied.script() + " of schema " + schema() + " once failed:",
+                    "see its row in " + schema() + "." + HISTORY + ", repair, and remove the row");
         }
         if (!applied.version().equals(wanted.version()) || applied.checksum() != wanted.checksum()) {
-            throw new StartRefusedException("schema " + schema() + " was made by " + applied.script()
-                    + " with checksum "
-                    + applied.checksum() + ", this release has " + wanted.script() + " with " + wanted.checksum()
-                    + ": use the release that made it, or another schema");
+            throw StartRefusedException.of(
+                    "schema " + schema() + " was made by " + applied.script()
+                            + " with checksum "
+                            + applied.checksum() + ", this release has " + wanted.script() + " with "
+                            + wanted.checksum()
+                            + ":",
+                    "use the release that made it, or another schema");
         }
     }
 
@@ -185,9 +196,9 @@ record Migrations(StoreContext storeContext, MigrationMode mode) {
                         SqlFailures.reason(sql).lines().findFirst().orElse("").replaceFirst("^ERROR: ", "");
                 if (Thread.currentThread().isInterrupted()
                         || System.nanoTime() - start > DdlScript.LOCK_PATIENCE.toNanos()) {
-                    throw new StartRefusedException(
-                            "stopped waiting, and changed nothing: " + blockers
-                                    + ". Start again when those transactions"
+                    throw StartRefusedException.of(
+                            "stopped waiting, and changed nothing: " + blockers + ".",
+                            "Start again when those transactions"
                                     + " have ended, or end them with pg_terminate_backend(pid)",
                             e);
                 }
@@ -223,8 +234,9 @@ record Migrations(StoreContext storeContext, MigrationMode mode) {
                                 && !new SchemaChecks(storeContext)
                                         .column(connection, "schema/read-version-comment")
                                         .isEmpty()) {
-                            throw new StartRefusedException("schema " + schema() + " has fanout's tables, but has lost "
-                                    + HISTORY + ": restore that table from a backup. In a test, drop the schema");
+                            throw StartRefusedException.of(
+                                    "schema " + schema() + " has fanout's tables, but has lost " + HISTORY + ":",
+                                    "restore that table from a backup. In a test, drop the schema");
                         }
                         Set<String> warnings = new LinkedHashSet<>();
                         if (applied.size() < wanted.size()) {

@@ -40,11 +40,13 @@ record SchemaChecks(StoreContext storeContext) {
     private void checkSequences(Connection connection) throws SQLException {
         List<String> misconfigured = column(connection, "schema/misconfigured-sequences");
         if (!misconfigured.isEmpty()) {
-            throw new StartRefusedException("sequences of schema "
-                    + storeContext.schema().value()
-                    + " must have CACHE 1, INCREMENT 1 and NO CYCLE, or the order of ids"
-                    + " would no longer be the order of commits; but: " + String.join(", ", misconfigured)
-                    + ". Use ALTER SEQUENCE .. CACHE 1 INCREMENT 1 NO CYCLE, and open again");
+            throw StartRefusedException.of(
+                    "sequences of schema "
+                            + storeContext.schema().value()
+                            + " must have CACHE 1, INCREMENT 1 and NO CYCLE, or the order of ids"
+                            + " would no longer be the order of commits; but: " + String.join(", ", misconfigured)
+                            + ".",
+                    "Use ALTER SEQUENCE .. CACHE 1 INCREMENT 1 NO CYCLE, and open again");
         }
     }
 

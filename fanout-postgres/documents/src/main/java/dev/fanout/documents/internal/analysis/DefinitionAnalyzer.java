@@ -84,9 +84,8 @@ public final class DefinitionAnalyzer {
             if ("42601".equals(e.getSQLState()) && subject.startsWith(LOOKUP_OF)) {
                 remedy += ". In a lookup, ? is a parameter, so write an operator such as jsonb's ? as ??";
             }
-            throw new StartRefusedException(
-                    "documents " + definition.name + ": " + subject + " fails: " + Failures.describe(e) + "; " + remedy,
-                    e);
+            throw StartRefusedException.of(
+                    "documents " + definition.name + ": " + subject + " fails: " + Failures.describe(e), remedy, e);
         }
     }
 
@@ -185,7 +184,7 @@ public final class DefinitionAnalyzer {
         for (String name : definition.idColumns) {
             id.add(CatalogReader.find(columns, name)
                     .orElseThrow(() -> definition.refusedSettings(
-                            noColumn(columns, name, subject) + "; select it, or call idColumns(..)")));
+                            noColumn(columns, name, subject), "select it, or call idColumns(..)")));
         }
         return new DocumentQuery(
                 from,
@@ -207,8 +206,9 @@ public final class DefinitionAnalyzer {
         Column document = column(
                 columns, "document", subject, "select the JSON under that name, or select its fields as columns");
         if (!isJson(document)) {
-            throw definition.refused("column document of " + subject + " has the type " + oneLine(document.type())
-                    + "; build it with jsonb_build_object, or cast it to jsonb");
+            throw definition.refused(
+                    "column document of " + subject + " has the type " + oneLine(document.type()),
+                    "build it with jsonb_build_object, or cast it to jsonb");
         }
         return "d.document";
     }
@@ -224,9 +224,10 @@ public final class DefinitionAnalyzer {
                 ? check.run()
                 : UnknownVersion.attempt(tx, check).orElse(new CrossDocumentCheck.Findings(Set.of(), Set.of()));
         if (!findings.faults().isEmpty() && isKnownVersion()) {
-            throw definition.refused(subject + " uses " + String.join(", and ", findings.faults())
-                    + ", so a document depends on the rows of other documents and would miss their changes;"
-                    + " remove the clause, or confine it to one id with PARTITION BY or a correlated subquery");
+            throw definition.refused(
+                    subject + " uses " + String.join(", and ", findings.faults())
+                            + ", so a document depends on the rows of other documents and would miss their changes",
+                    "remove the clause, or confine it to one id with PARTITION BY or a correlated subquery");
         }
         // Derived lookups take such clauses into account.
         if (!definition.tables.isEmpty() || !definition.events.isEmpty()) {
@@ -282,7 +283,7 @@ public final class DefinitionAnalyzer {
                 });
         if (watches.isEmpty() && reads.stream().noneMatch(Read::holdsRows)) {
             throw definition.refusedSettings(
-                    "nothing notices changes, because the query reads no table itself; call table(..) or events(..)");
+                    "nothing notices changes, because the query reads no table itself", "call table(..) or events(..)");
         }
         for (Watch watch : watches) {
             if (watch.derived()) {
@@ -310,8 +311,9 @@ public final class DefinitionAnalyzer {
         subject = "table " + oneLine(name);
         Relation relation = relation("table", name);
         if (!relation.kind().matches("[rp]")) {
-            throw definition.refusedSettings(oneLine(name) + " is not a table, so it cannot have triggers;"
-                    + " watch the tables that it reads, or name it in unwatched(..)");
+            throw definition.refusedSettings(
+                    oneLine(name) + " is not a table, so it cannot have triggers",
+                    "watch the tables that it reads, or name it in unwatched(..)");
         }
         return relation;
     }
@@ -341,13 +343,15 @@ public final class DefinitionAnalyzer {
         String from = Sql.subquery(lookup);
         List<Boolean> arrays = catalog.parameters(from);
         if (arrays.contains(false)) {
-            throw definition.refused(subject + " uses ? as a single value, but it is an array of keys;"
-                    + " write = any(?), as in: where brand_id = any(?)");
+            throw definition.refused(
+                    subject + " uses ? as a single value, but it is an array of keys",
+                    "write = any(?), as in: where brand_id = any(?)");
         }
         int parameters = arrays.size();
         if (parameters == 0 || parameters % width != 0) {
-            throw definition.refused(subject + " has " + parameters + " parameters; give it one array for each of the "
-                    + width + " key columns, as in: where brand_id = any(?)");
+            throw definition.refused(
+                    subject + " has " + parameters + " parameters",
+                    "give it one array for each of the " + width + " key columns, as in: where brand_id = any(?)");
         }
         requireIdTypes(catalog.columns(from, parameters), source, subject, "select the ids of the affected documents");
         List<String> scans = new ArrayList<>(catalog.scans("select * from " + from + " l", parameters));
@@ -369,8 +373,7 @@ public final class DefinitionAnalyzer {
                 .map(Column::category)
                 .toList()
                 .equals(source.id().stream().map(Column::category).toList())) {
-            throw definition.refused(
-                    what + " gives " + types(key) + ", but the id is " + types(source.id()) + "; " + remedy);
+            throw definition.refused(what + " gives " + types(key) + ", but the id is " + types(source.id()), remedy);
         }
     }
 
@@ -384,8 +387,10 @@ public final class DefinitionAnalyzer {
                     && !name.equals(ClockCheck.CLOCK)
                     && readingFunctions.stream().noneMatch(function -> isFunction(function, name))
                     && reads.stream().noneMatch(read -> !read.isRelation() && isFunction(read.name(), name))) {
-                throw definition.refusedSettings("unwatched(..) names " + oneLine(name)
-                        + ", which is neither a table nor a function of the query; correct the name");
+                throw definition.refusedSettings(
+                        "unwatched(..) names " + oneLine(name)
+                                + ", which is neither a table nor a function of the query",
+                        "correct the name");
             }
         }
         return reads.stream()
@@ -403,9 +408,11 @@ public final class DefinitionAnalyzer {
         if (!missing.isEmpty() && definition.usesTriggers()) {
             Remedies remedies = new Remedies(definition);
             remedies.refreshAllOn.addAll(missing);
-            throw definition.refusedSettings("the query reads " + oneLine(String.join(", ", missing))
-                    + ", whose changes would be missed; add table(..) for each, or unwatched(..) if it never changes;"
-                    + " to refresh all documents after each change instead, " + remedies);
+            throw definition.refusedSettings(
+                    "the query reads " + oneLine(String.join(", ", missing))
+                            + ", whose changes would be missed; add table(..) for each, or unwatched(..) if it never changes;"
+                            + " to refresh all documents after each change instead, " + remedies,
+                    remedies.properties());
         }
     }
 
@@ -423,7 +430,7 @@ public final class DefinitionAnalyzer {
             Relation table = relation("table", entry.getKey());
             if (!watched.containsKey(table)) {
                 throw definition.refusedSettings(
-                        "columns(..) names " + oneLine(entry.getKey()) + "; also add table(..) for it");
+                        "columns(..) names " + oneLine(entry.getKey()), "also add table(..) for it");
             }
             List<Column> all = catalog.columns(table);
             named.put(
@@ -593,13 +600,14 @@ public final class DefinitionAnalyzer {
 
     private Relation relation(String kind, String name) throws SQLException {
         return catalog.relation(name)
-                .orElseThrow(() -> definition.refused(kind + " " + oneLine(name)
-                        + " does not exist; create it first, or write the name as in SQL, with its schema and quotes"));
+                .orElseThrow(() -> definition.refused(
+                        kind + " " + oneLine(name) + " does not exist",
+                        "create it first, or write the name as in SQL, with its schema and quotes"));
     }
 
     private Column column(List<Column> columns, String name, String owner, String remedy) {
         return CatalogReader.find(columns, name)
-                .orElseThrow(() -> definition.refused(noColumn(columns, name, owner) + "; " + remedy));
+                .orElseThrow(() -> definition.refused(noColumn(columns, name, owner), remedy));
     }
 
     private static String noColumn(List<Column> columns, String name, String owner) {

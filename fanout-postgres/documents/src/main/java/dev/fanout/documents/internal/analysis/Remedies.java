@@ -29,39 +29,52 @@ final class Remedies {
         return this;
     }
 
-    /** A message has only one line, so each property is in backticks. The starter prints them on separate lines. */
-    @Override
-    public String toString() {
-        StringBuilder java = new StringBuilder();
+    /** Returns the additions as lines of a properties file. A definition with a loader has no such form. */
+    List<String> properties() {
         List<String> properties = new ArrayList<>();
         for (int i = 0; i < tables.size(); i++) {
             Definition.Table table = tables.get(i);
             String prefix = "tables[" + (definition.tables.size() + i) + "].";
-            String key = table.columns().size() == 1 ? "%s" : "List.of(%s)";
-            java.append(".table(" + literals(List.of(table.name())) + ", " + key.formatted(literals(table.columns())));
             properties.add(prefix + "name=" + table.name());
             properties.add(prefix + "key=" + String.join(",", table.columns()));
             if (table.lookup() != null) {
-                java.append(", " + literals(List.of(table.lookup())));
                 properties.add(prefix + "lookup=" + table.lookup());
+            }
+        }
+        if (!refreshAllOn.isEmpty()) {
+            properties.add("refresh-all-on=" + list(definition.refreshAllOn, refreshAllOn));
+        }
+        if (!unwatched.isEmpty()) {
+            properties.add("unwatched=" + list(definition.unwatched, unwatched));
+        }
+        String prefix = RemedyText.property("fanout.documents", definition.name);
+        return definition.loader != null
+                ? List.of()
+                : properties.stream().map(one -> prefix + "." + escaped(one)).toList();
+    }
+
+    /** A message has only one line, so each property is in backticks. */
+    @Override
+    public String toString() {
+        StringBuilder java = new StringBuilder();
+        for (Definition.Table table : tables) {
+            String key = table.columns().size() == 1 ? "%s" : "List.of(%s)";
+            java.append(".table(" + literals(List.of(table.name())) + ", " + key.formatted(literals(table.columns())));
+            if (table.lookup() != null) {
+                java.append(", " + literals(List.of(table.lookup())));
             }
             java.append(")");
         }
         if (!refreshAllOn.isEmpty()) {
             java.append(".refreshAllOn(" + literals(refreshAllOn) + ")");
-            properties.add("refresh-all-on=" + list(definition.refreshAllOn, refreshAllOn));
         }
         if (!unwatched.isEmpty()) {
             java.append(".unwatched(" + literals(unwatched) + ")");
-            properties.add("unwatched=" + list(definition.unwatched, unwatched));
         }
-        String prefix = RemedyText.property("fanout.documents", definition.name);
         return "add `" + java + "` to the definition"
                 + (definition.loader != null
                         ? ""
-                        : properties.stream()
-                                .map(property -> "`" + prefix + "." + escaped(property) + "`")
-                                .collect(Collectors.joining(" ", ", or in Spring Boot set ", "")));
+                        : ", or in Spring Boot set `" + String.join("` `", properties()) + "`");
     }
 
     private static String list(List<String> declared, List<String> added) {

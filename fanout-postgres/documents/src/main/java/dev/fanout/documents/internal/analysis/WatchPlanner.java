@@ -81,6 +81,7 @@ final class WatchPlanner {
         StringJoiner causes = new StringJoiner("; and in ");
         Remedies remedies = new Remedies(definition);
         String details = "";
+        List<String> properties = List.of();
         for (Map.Entry<Read, String> fault : faults.entrySet()) {
             causes.add(fault.getValue());
             Read table = fault.getKey();
@@ -98,26 +99,30 @@ final class WatchPlanner {
                 break;
             }
             details = longer;
+            properties = remedies.properties();
         }
         String grant = grants.isEmpty()
                 ? ""
                 : "run `" + String.join(" ", grants)
                         + "`, because lookups read tables as the node's role, also behind a view; fanout ";
-        return definition.refusedSettings(grant + "cannot tell which documents a change affects in " + details);
+        return definition.refusedSettings(
+                grant + "cannot tell which documents a change affects in " + details, properties);
     }
 
     private void planTable(Read read, List<Lookup> lookups, List<UnboundUse> unbound) throws SQLException {
         if (!read.kind().matches("[rp]")) {
             Remedies remedies = new Remedies(definition);
             remedies.unwatched.add(read.name());
-            throw definition.refusedSettings("the query reads the "
-                    + (read.kind().equals("m") ? "materialized view " : "foreign table ") + oneLine(read.name())
-                    + ", whose changes no trigger can record; read a table instead, or name it in unwatched(..): "
-                    + remedies);
+            throw definition.refusedSettings(
+                    "the query reads the "
+                            + (read.kind().equals("m") ? "materialized view " : "foreign table ") + oneLine(read.name())
+                            + ", whose changes no trigger can record; read a table instead, or name it in unwatched(..): "
+                            + remedies,
+                    remedies.properties());
         }
         Relation table = catalog.relation(read.oid())
                 .orElseThrow(
-                        () -> definition.refused("table " + oneLine(read.name()) + " was dropped; create it again"));
+                        () -> definition.refused("table " + oneLine(read.name()) + " was dropped", "create it again"));
         List<Watch> declared =
                 watches.stream().filter(watch -> watch.table().equals(table)).toList();
         boolean refreshesAll = declared.stream().anyMatch(Watch::refreshesAll);

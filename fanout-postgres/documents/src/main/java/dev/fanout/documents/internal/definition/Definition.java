@@ -133,20 +133,33 @@ public final class Definition {
 
     public void requireSource() {
         if (view == null && query == null) {
-            throw refusedSettings("there is nothing to load; call view(..), query(..) or loader(..)");
+            throw refusedSettings("there is nothing to load", "call view(..), query(..) or loader(..)");
         }
     }
 
     public void requireComplete() {
         requireSource();
         if (!usesTriggers() && events.isEmpty()) {
-            throw refusedSettings("nothing notices changes; call table(..) or events(..)");
+            throw refusedSettings("nothing notices changes", "call table(..) or events(..)");
         }
     }
 
     /** Returns a refusal whose remedy names methods of {@code Documents}. */
     public StartRefusedException refusedSettings(String why) {
         return RefusalReason.DOCUMENT_SETTINGS.mark(refused(why));
+    }
+
+    /** As {@link #refusedSettings(String)}, with the Spring Boot properties that the message suggests. */
+    public StartRefusedException refusedSettings(String why, List<String> properties) {
+        return RefusalReason.DOCUMENT_SETTINGS.mark(refused(why), properties);
+    }
+
+    public StartRefusedException refusedSettings(String problem, String remedy) {
+        return RefusalReason.DOCUMENT_SETTINGS.mark(refused(problem, remedy));
+    }
+
+    public StartRefusedException refused(String problem, String remedy) {
+        return StartRefusedException.of("documents " + name + ": " + problem, remedy);
     }
 
     public StartRefusedException refused(String why) {

@@ -57,8 +57,10 @@ final class StartupChecks {
                 definition.name,
                 definition.name);
         if (streams.rival().isPresent()) {
-            throw definition.refused("stream " + streams.rival().get() + " carries the entity type " + definition.name
-                    + ", whose versions the documents would share; give the documents another name");
+            throw definition.refused(
+                    "stream " + streams.rival().get() + " carries the entity type " + definition.name
+                            + ", whose versions the documents would share",
+                    "give the documents another name");
         }
         if (!streams.stored()) {
             throw wrongSchema();
@@ -75,7 +77,8 @@ final class StartupChecks {
 
     private StartRefusedException wrongSchema() {
         return definition.refused(
-                "schema " + definition.schema + " does not have their streams; open them with the engine"
+                "schema " + definition.schema + " does not have their streams",
+                "open them with the engine"
                         + " of the builder that declares them, and pass the store's schema to Documents.schema(..)");
     }
 
@@ -99,8 +102,8 @@ final class StartupChecks {
         }
         if (!duplicates.isEmpty()) {
             throw definition.refused(
-                    "the query returns several rows with the id " + FanoutException.oneLine(duplicates.getFirst())
-                            + "; aggregate the joined rows, or name the whole key in idColumns(..)");
+                    "the query returns several rows with the id " + FanoutException.oneLine(duplicates.getFirst()),
+                    "aggregate the joined rows, or name the whole key in idColumns(..)");
         }
     }
 }

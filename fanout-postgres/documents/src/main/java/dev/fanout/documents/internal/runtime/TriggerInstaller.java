@@ -31,13 +31,13 @@ record TriggerInstaller(OpenDefinition context) {
                     throw e;
                 }
                 if (!busy || attempt == INSTALL_ATTEMPTS) {
-                    throw new StartRefusedException(
+                    throw StartRefusedException.of(
                             "documents " + context.name() + ": cannot install the triggers of table "
-                                    + FanoutException.oneLine(triggers.table()) + ": " + Failures.describe(e) + "; "
-                                    + (busy
-                                            ? "end the transaction that writes to it, and start again"
-                                            : "remove installTriggers(), and run triggerSql(..) as the table's owner;"
-                                                    + " the command fanout documents trigger-sql prints the same SQL"),
+                                    + FanoutException.oneLine(triggers.table()) + ": " + Failures.describe(e),
+                            (busy
+                                    ? "end the transaction that writes to it, and start again"
+                                    : "remove installTriggers(), and run triggerSql(..) as the table's owner;"
+                                            + " the command fanout documents trigger-sql prints the same SQL"),
                             e);
                 }
             }

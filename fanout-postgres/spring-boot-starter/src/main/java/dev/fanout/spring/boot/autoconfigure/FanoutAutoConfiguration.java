@@ -157,15 +157,17 @@ public final class FanoutAutoConfiguration {
         return switch (properties.migration()) {
             case MIGRATE, VALIDATE -> failure;
             case FLYWAY ->
-                new StartRefusedException(
-                        "fanout.migration is flyway, but Flyway has not prepared fanout's schema for this role: check that"
+                StartRefusedException.of(
+                        "fanout.migration is flyway, but Flyway has not prepared fanout's schema for this role:",
+                        "check that"
                                 + " Flyway is enabled (Spring Boot needs spring-boot-starter-flyway) and connects to fanout's"
                                 + " database. If you configure Flyway or its callbacks yourself, add the bean fanoutFlywayCallback,"
                                 + " and move your callbacks out of the package db.callback, where they make Flyway drop all others",
                         failure);
             case LIQUIBASE ->
-                new StartRefusedException(
-                        "fanout.migration is liquibase, but Liquibase has not prepared fanout's schema for this role: check"
+                StartRefusedException.of(
+                        "fanout.migration is liquibase, but Liquibase has not prepared fanout's schema for this role:",
+                        "check"
                                 + " that Liquibase is enabled (Spring Boot needs spring-boot-starter-liquibase) and connects to"
                                 + " fanout's database",
                         failure);
@@ -176,17 +178,18 @@ public final class FanoutAutoConfiguration {
     private static FanoutException explainRouting(FanoutException failure, DataSource dataSource) {
         if (RefusalReason.READ_ONLY.matches(failure)
                 && DataSourceTargets.of(dataSource).anyMatch(AbstractRoutingDataSource.class::isInstance)) {
-            return new StartRefusedException(
+            return StartRefusedException.of(
                     "the routing DataSource gives fanout's own threads a standby or a read-only connection, and fanout"
-                            + " needs the primary: mark the primary's pool with @FanoutDataSource",
+                            + " needs the primary:",
+                    "mark the primary's pool with @FanoutDataSource",
                     failure);
         }
         String cause = String.valueOf(
                 NestedExceptionUtils.getMostSpecificCause(failure).getMessage());
         return cause.startsWith("Cannot determine target DataSource")
-                ? new StartRefusedException(
-                        "the routing DataSource has no target for fanout's own threads, and an engine serves one database:"
-                                + " mark that database's pool with @FanoutDataSource, or run one engine per database",
+                ? StartRefusedException.of(
+                        "the routing DataSource has no target for fanout's own threads, and an engine serves one database:",
+                        "mark that database's pool with @FanoutDataSource, or run one engine per database",
                         failure)
                 : failure;
     }

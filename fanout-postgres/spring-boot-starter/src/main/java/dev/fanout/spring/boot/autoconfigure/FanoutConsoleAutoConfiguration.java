@@ -51,8 +51,9 @@ public final class FanoutConsoleAutoConfiguration {
     @ConditionalOnSwitch(name = ENABLED)
     InitializingBean fanoutConsoleDependencyCheck() {
         return () -> {
-            throw new StartRefusedException(ENABLED + " is true, but the console is not on the class path: "
-                    + "add the dependency dev.fanout:fanout-console");
+            throw StartRefusedException.of(
+                    ENABLED + " is true, but the console is not on the class path:",
+                    "add the dependency dev.fanout:fanout-console");
         };
     }
 
@@ -62,8 +63,9 @@ public final class FanoutConsoleAutoConfiguration {
     @ConditionalOnSwitch(name = ENABLED)
     InitializingBean fanoutConsoleWebFluxCheck() {
         return () -> {
-            throw new StartRefusedException(ENABLED + " is true, but the console cannot be mounted in a WebFlux "
-                    + "application: remove the property and run the command 'fanout console' instead");
+            throw StartRefusedException.of(
+                    ENABLED + " is true, but the console cannot be mounted in a WebFlux " + "application:",
+                    "remove the property and run the command 'fanout console' instead");
         };
     }
 

@@ -37,9 +37,9 @@ public final class FanoutDocumentsAutoConfiguration {
     @ConditionalOnMissingClass(DOCUMENTS)
     FanoutCustomizer fanoutDocumentsCheck(FanoutProperties properties) {
         if (!properties.documents().isEmpty()) {
-            throw new StartRefusedException(
-                    "fanout.documents defines " + properties.documents().keySet()
-                            + ", but its module is missing; add the dependency dev.fanout:fanout-documents");
+            throw StartRefusedException.of(
+                    "fanout.documents defines " + properties.documents().keySet() + ", but its module is missing",
+                    "add the dependency dev.fanout:fanout-documents");
         }
         return builder -> {};
     }

@@ -41,9 +41,10 @@ public final class FanoutFlywayAutoConfiguration {
             ClassLoader loader = beans.getBeanClassLoader();
             if (!ClassUtils.isPresent("org.flywaydb.core.Flyway", loader)
                     || !ClassUtils.isPresent("org.flywaydb.database.postgresql.PostgreSQLDatabaseType", loader)) {
-                throw new StartRefusedException(
+                throw StartRefusedException.of(
                         "fanout.migration is flyway, but Flyway or its PostgreSQL module is not on"
-                                + " the class path: add spring-boot-starter-flyway and org.flywaydb:flyway-database-postgresql");
+                                + " the class path:",
+                        "add spring-boot-starter-flyway and org.flywaydb:flyway-database-postgresql");
             }
         };
     }

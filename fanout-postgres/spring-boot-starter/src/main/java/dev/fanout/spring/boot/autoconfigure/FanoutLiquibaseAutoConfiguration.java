@@ -34,8 +34,9 @@ public final class FanoutLiquibaseAutoConfiguration {
     @ConditionalOnMissingClass(LIQUIBASE)
     static BeanFactoryPostProcessor fanoutLiquibaseCheck() {
         return _ -> {
-            throw new StartRefusedException(
-                    "fanout.migration is liquibase, but Liquibase is not on the class path: add spring-boot-starter-liquibase");
+            throw StartRefusedException.of(
+                    "fanout.migration is liquibase, but Liquibase is not on the class path:",
+                    "add spring-boot-starter-liquibase");
         };
     }
 

@@ -53,8 +53,9 @@ public final class AmbiguousValues extends IgnoreErrorsBindHandler {
     public static void checkUnit(String setting, String duration) {
         String text = duration.strip();
         if (text.matches("\\+?0*[1-9]\\d*")) {
-            throw new StartRefusedException(FanoutException.oneLine(setting) + ": " + text + " has no unit; write "
-                    + text + "s for seconds, or " + text + "ms for milliseconds");
+            throw StartRefusedException.of(
+                    FanoutException.oneLine(setting) + ": " + text + " has no unit",
+                    "write " + text + "s for seconds, or " + text + "ms for milliseconds");
         }
     }
 

@@ -25,17 +25,18 @@ public final class DataSourceSelection {
     public static DataSource select(ListableBeanFactory beans) {
         List<String> marked = marked(beans);
         if (marked.size() > 1) {
-            throw new StartRefusedException("the beans " + marked + " have @FanoutDataSource, and an engine serves one"
-                    + " database: keep the annotation on one of them");
+            throw StartRefusedException.of(
+                    "the beans " + marked + " have @FanoutDataSource, and an engine serves one" + " database:",
+                    "keep the annotation on one of them");
         }
         try {
             return marked.isEmpty()
                     ? beans.getBean(DataSource.class)
                     : beans.getBean(marked.getFirst(), DataSource.class);
         } catch (NoUniqueBeanDefinitionException several) {
-            throw new StartRefusedException(
-                    "there are several DataSource beans " + several.getBeanNamesFound()
-                            + ": mark the one that fanout uses with @FanoutDataSource or @Primary",
+            throw StartRefusedException.of(
+                    "there are several DataSource beans " + several.getBeanNamesFound() + ":",
+                    "mark the one that fanout uses with @FanoutDataSource or @Primary",
                     several);
         }
     }

@@ -3,9 +3,10 @@ package dev.fanout.spring.boot.internal;
 
 import dev.fanout.StartRefusedException;
 import dev.fanout.internal.error.CauseChain;
+import dev.fanout.internal.problem.RefusalReason;
 import dev.fanout.spring.boot.EventAppender;
 import java.sql.SQLException;
-import java.util.stream.Stream;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.NoSuchBeanDefinitionException;
 import org.springframework.boot.context.properties.source.InvalidConfigurationPropertyValueException;
@@ -18,9 +19,6 @@ import org.springframework.util.StringUtils;
 /** Reports a refused start, a missing appender or stream, or an invalid {@code fanout.*} property as a description and an action. */
 @Order(Ordered.HIGHEST_PRECEDENCE)
 final class FanoutFailureAnalyzer implements FailureAnalyzer {
-
-    /** Precedes the remedies of a refusal that has several. */
-    private static final String BEFORE_REMEDIES = "Nothing was changed. ";
 
     @Override
     public @Nullable FailureAnalysis analyze(Throwable failure) {
@@ -67,29 +65,17 @@ final class FanoutFailureAnalyzer implements FailureAnalyzer {
         };
     }
 
-    /** The last clause of a refusal is usually its remedy. A refusal with a cause ends with the cause's message instead. */
     private static FailureAnalysis refusal(StartRefusedException refused) {
         // A quoted database error has escaped line breaks before its details, and can end with a full stop.
         String message =
                 String.valueOf(refused.getMessage()).replaceAll("\\\\n +", ". ").replaceAll("(?<!\\.)\\.\\. ", ". ");
-        String[] properties = message.split(", or in Spring Boot set `", 2);
-        if (properties.length == 2) {
-            return new FailureAnalysis(
-                    "fanout cannot start: " + properties[0],
-                    "Change the definition as described above, or set these properties:\n\n"
-                            + properties[1].replaceAll("`( `|$)", "\n"),
-                    refused);
-        }
-        int end = message.contains(BEFORE_REMEDIES)
-                ? message.indexOf(BEFORE_REMEDIES) + BEFORE_REMEDIES.length() - 2
-                : Stream.of(": ", "; ", ". ")
-                        .mapToInt(message::lastIndexOf)
-                        .max()
-                        .orElse(-1);
-        String action = end < 0 || refused.getCause() != null
-                ? "Correct the configuration or the database as described above."
-                : StringUtils.capitalize(message.substring(end + 2));
-        return new FailureAnalysis(
-                message.startsWith("fanout cannot ") ? message : "fanout cannot start: " + message, action, refused);
+        List<String> properties = RefusalReason.properties(refused);
+        String action = properties.isEmpty()
+                ? refused.remedy()
+                        .map(StringUtils::capitalize)
+                        .orElse("Correct the configuration or the database as described above.")
+                : "Change the definition as described above, or set these properties:\n\n"
+                        + String.join("\n", properties) + "\n";
+        return new FailureAnalysis("fanout cannot start: " + message, action, refused);
     }
 }

@@ -74,8 +74,9 @@ public record LiquibaseMigration(ConfigurableApplicationContext context) impleme
                         && beans.getBeanDefinition(each).isPrimary())
                 .toList();
         if (primary.size() != 1) {
-            throw new StartRefusedException("fanout.migration is liquibase, but there are several Liquibase beans "
-                    + all + ": mark the one for fanout's database with @Primary");
+            throw StartRefusedException.of(
+                    "fanout.migration is liquibase, but there are several Liquibase beans " + all + ":",
+                    "mark the one for fanout's database with @Primary");
         }
         return primary.contains(name);
     }

@@ -55,11 +55,17 @@ public final class UnknownProperties {
             }
         }
         if (!unknown.isEmpty()) {
-            throw new StartRefusedException("unknown properties " + unknown + ": correct or remove them"
-                    + (unknown.stream().anyMatch(key -> key.startsWith("fanout.streams")) ? STREAM_HINT : "")
-                    + (unknown.stream().anyMatch(key -> key.startsWith("fanout.audits")) ? AUDIT_HINT : "")
-                    + (unknown.stream().anyMatch(key -> key.matches("fanout.(opensearch|kafka).*")) ? SINK_HINT : "")
-                    + (unknown.stream().anyMatch(key -> key.startsWith("fanout.documents")) ? DOCUMENTS_HINT : ""));
+            throw StartRefusedException.of(
+                    "unknown properties " + unknown + ":",
+                    "correct or remove them"
+                            + (unknown.stream().anyMatch(key -> key.startsWith("fanout.streams")) ? STREAM_HINT : "")
+                            + (unknown.stream().anyMatch(key -> key.startsWith("fanout.audits")) ? AUDIT_HINT : "")
+                            + (unknown.stream().anyMatch(key -> key.matches("fanout.(opensearch|kafka).*"))
+                                    ? SINK_HINT
+                                    : "")
+                            + (unknown.stream().anyMatch(key -> key.startsWith("fanout.documents"))
+                                    ? DOCUMENTS_HINT
+                                    : ""));
         }
     }
 

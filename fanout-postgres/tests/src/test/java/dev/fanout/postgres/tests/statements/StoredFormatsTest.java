@@ -144,6 +144,7 @@ class StoredFormatsTest {
                         Map.entry("TRANSIENT_TAG", "[transient: "),
                         Map.entry("FRAME", "\n  at "),
                         Map.entry("CAUSED_BY", "\nCaused by: "),
+                        Map.entry("WRITES_NOTHING", "writes nothing, because "),
                         Map.entry("RESET_FAILED", "the store can't be emptied: "),
                         Map.entry("WRONG_GENERATION", "not switching: the new generation "),
                         Map.entry(

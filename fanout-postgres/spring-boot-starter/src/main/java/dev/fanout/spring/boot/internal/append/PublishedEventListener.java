@@ -3,6 +3,8 @@ package dev.fanout.spring.boot.internal.append;
 
 import dev.fanout.Append;
 import dev.fanout.CodecException;
+import dev.fanout.internal.error.CauseChain;
+import dev.fanout.internal.problem.RefusalReason;
 import dev.fanout.spring.boot.EventAppender;
 import dev.fanout.spring.boot.FanoutEvent;
 import java.sql.SQLException;
@@ -113,7 +115,7 @@ public final class PublishedEventListener implements GenericApplicationListener 
             // The refusal of a sealed field has its complete remedy.
             if (e instanceof InvalidDataAccessApiUsageException refusal
                     && refusal.contains(CodecException.class)
-                    && !String.valueOf(e.getMessage()).contains("@JsonSubTypes on that type")) {
+                    && CauseChain.of(e).stream().noneMatch(RefusalReason.SEALED_FIELD::matches)) {
                 throw new InvalidDataAccessApiUsageException(
                         e.getMessage() + ". If you cannot change the class, or it holds JPA entities: "
                                 + EventMapping.RECIPE,

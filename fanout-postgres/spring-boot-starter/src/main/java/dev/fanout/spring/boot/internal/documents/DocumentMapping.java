@@ -29,7 +29,7 @@ final class DocumentMapping {
 
     private Documents apply(FanoutProperties.Document from) {
         if ((from.view() == null) == (from.query() == null)) {
-            throw new StartRefusedException(prefix + " needs one source; set either view or query");
+            throw StartRefusedException.of(prefix + " needs one source", "set either view or query");
         }
         set(".view", from.view(), Documents::view);
         set(".query", from.query(), Documents::query);
@@ -64,7 +64,7 @@ final class DocumentMapping {
         String name = table.name();
         String lookup = table.lookup();
         if (name == null || table.key().isEmpty()) {
-            throw new StartRefusedException(prefix + key + " is incomplete; set its name and its key");
+            throw StartRefusedException.of(prefix + key + " is incomplete", "set its name and its key");
         }
         set(
                 key,

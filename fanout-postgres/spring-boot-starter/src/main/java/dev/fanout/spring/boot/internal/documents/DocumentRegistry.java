@@ -100,12 +100,13 @@ public final class DocumentRegistry implements FanoutCustomizer, SmartInitializi
             Map<String, String> origins) {
         String other = origins.putIfAbsent(definition.name(), origin);
         if (other != null) {
-            throw new StartRefusedException(
-                    definition + " are defined by " + other + " and by " + origin + "; keep one of them");
+            throw StartRefusedException.of(
+                    definition + " are defined by " + other + " and by " + origin, "keep one of them");
         }
         if (properties.streams().containsKey(definition.name())) {
-            throw new StartRefusedException(definition + " declare their own stream; remove fanout.streams."
-                    + definition.name() + ", or give the documents another name");
+            throw StartRefusedException.of(
+                    definition + " declare their own stream",
+                    "remove fanout.streams." + definition.name() + ", or give the documents another name");
         }
         // The default must not replace a schema that the application has set on both the store and the definition.
         Documents placed =
@@ -182,10 +183,10 @@ public final class DocumentRegistry implements FanoutCustomizer, SmartInitializi
     /** A loader that finds no row deletes the document, so a fallback tenant would remove those of all other tenants. */
     private void checkTenancy(String name) {
         if (HibernateTenancy.isUsedBy(beans, name)) {
-            throw new StartRefusedException(
+            throw StartRefusedException.of(
                     "bean '" + name + "' loads documents through a multi-tenant Hibernate session,"
-                            + " which sees one tenant's rows, but a batch has the ids of all tenants; use a view or a query"
-                            + " with a tenant column, or read through the loader's connection");
+                            + " which sees one tenant's rows, but a batch has the ids of all tenants",
+                    "use a view or a query" + " with a tenant column, or read through the loader's connection");
         }
     }
 
@@ -196,16 +197,18 @@ public final class DocumentRegistry implements FanoutCustomizer, SmartInitializi
             throw severalEngines();
         }
         if (streams.isEmpty()) {
-            throw new StartRefusedException(
-                    "the Fanout bean does not declare the application's documents; define them in"
+            throw StartRefusedException.of(
+                    "the Fanout bean does not declare the application's documents",
+                    "define them in"
                             + " the context that builds the engine, and apply every FanoutCustomizer bean to your own builder");
         }
         return engine;
     }
 
     private static StartRefusedException severalEngines() {
-        return new StartRefusedException("Documents beans and fanout.documents need a single engine, but there are"
-                + " several; remove them, and call Documents.declare and DocumentStream.open for each engine");
+        return StartRefusedException.of(
+                "Documents beans and fanout.documents need a single engine, but there are" + " several",
+                "remove them, and call Documents.declare and DocumentStream.open for each engine");
     }
 
     /** Loaded only if Flyway is on the class path. */

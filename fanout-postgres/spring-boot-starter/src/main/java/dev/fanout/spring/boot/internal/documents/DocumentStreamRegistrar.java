@@ -45,9 +45,10 @@ public final class DocumentStreamRegistrar implements ImportBeanDefinitionRegist
     private static void register(BeanDefinitionRegistry registry, String qualifier) {
         String name = qualifier + "DocumentStream";
         if (registry.containsBeanDefinition(name)) {
-            throw new StartRefusedException("documents " + qualifier + ": the bean name '" + name
-                    + "' is taken; define them once, as a Documents bean or under fanout.documents, and let the"
-                    + " starter create their DocumentStream");
+            throw StartRefusedException.of(
+                    "documents " + qualifier + ": the bean name '" + name + "' is taken",
+                    "define them once, as a Documents bean or under fanout.documents, and let the"
+                            + " starter create their DocumentStream");
         }
         RootBeanDefinition stream = new RootBeanDefinition();
         stream.setTargetType(DocumentStream.class);

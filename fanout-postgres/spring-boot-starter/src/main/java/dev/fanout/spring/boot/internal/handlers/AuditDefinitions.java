@@ -47,7 +47,8 @@ final class AuditDefinitions {
         Audit audit = Audit.defaults();
         if (!settings.isEmpty()) {
             if (!factory.containsBean(settings) || !factory.isTypeMatch(settings, Audit.class)) {
-                throw bean.refused("there is no Audit bean named '" + settings + "'; correct the attribute auditBean");
+                throw bean.refused(
+                        "there is no Audit bean named '" + settings + "'", "correct the attribute auditBean");
             }
             audit = factory.getBean(settings, Audit.class);
             usedBeans.add(settings);
@@ -73,9 +74,9 @@ final class AuditDefinitions {
             }
             Audit audit = factory.getBean(name, Audit.class);
             if (audit.source() == null || audit.store() == null) {
-                throw new StartRefusedException(
-                        "no projection names the Audit bean '" + name + "', so it is an audit in shadow"
-                                + " mode; give it a source and a store, or name it in @FanoutProjection(auditBean = ..)");
+                throw StartRefusedException.of(
+                        "no projection names the Audit bean '" + name + "', so it is an audit in shadow" + " mode",
+                        "give it a source and a store, or name it in @FanoutProjection(auditBean = ..)");
             }
             builder.audit(name, configured(name, audit));
         }
@@ -86,9 +87,9 @@ final class AuditDefinitions {
                     && names.stream().noneMatch(child -> RelaxedNames.matches(name, child))
                     && factory.getBeanProvider(SinkProperties.class).stream()
                             .noneMatch(sinks -> sinks.declares(name))) {
-                throw new StartRefusedException(
-                        "fanout.audits." + name + " matches no @FanoutProjection and no Audit bean in"
-                                + " shadow mode; use one of " + names + ", or remove the properties");
+                throw StartRefusedException.of(
+                        "fanout.audits." + name + " matches no @FanoutProjection and no Audit bean in" + " shadow mode",
+                        "use one of " + names + ", or remove the properties");
             }
         });
     }

@@ -26,7 +26,8 @@ final class BeanStore implements AuditedStore {
         throw definition
                 .bean()
                 .refused(
-                        "the audit cannot read its store; implement AuditedStore, or set auditBean to an Audit bean with a"
+                        "the audit cannot read its store",
+                        "implement AuditedStore, or set auditBean to an Audit bean with a"
                                 + " store, such as AuditQuery.table(..).store()");
     }
 

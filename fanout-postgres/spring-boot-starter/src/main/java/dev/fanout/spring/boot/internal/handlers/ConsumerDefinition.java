@@ -66,8 +66,9 @@ record ConsumerDefinition(
     static ConsumerDefinition of(DeclaredBean bean, FanoutConsumer annotation, List<FanoutHandlerMethod> jobs) {
         boolean hasValue = !annotation.value().isEmpty();
         if (hasValue != annotation.queue().isEmpty()) {
-            throw bean.refused("@FanoutConsumer needs either value or queue; name the queue as in"
-                    + " @FanoutConsumer(\"exports\"), without the attribute queue");
+            throw bean.refused(
+                    "@FanoutConsumer needs either value or queue",
+                    "name the queue as in" + " @FanoutConsumer(\"exports\"), without the attribute queue");
         }
         EventRoutes methods = jobs.isEmpty() ? methods(bean, bean.type()) : HandlerDefinition.routesOf(jobs);
         int concurrency = bean.attribute(
@@ -177,12 +178,13 @@ record ConsumerDefinition(
         }
         String attribute = differentQueueAttribute(queue, named.child());
         if (attribute != null) {
-            throw bean.refused(attribute + " belongs to the queue's declaration; set stream to declare the queue,"
-                    + " or move " + attribute + " there");
+            throw bean.refused(
+                    attribute + " belongs to the queue's declaration",
+                    "set stream to declare the queue," + " or move " + attribute + " there");
         }
         if (!queue.delay().isZero()) {
             throw bean.refused(
-                    "delay belongs to the queue's declaration; set stream to declare the queue, or remove delay");
+                    "delay belongs to the queue's declaration", "set stream to declare the queue, or remove delay");
         }
         return queue.queue();
     }
@@ -192,8 +194,9 @@ record ConsumerDefinition(
         if (bean.text("instance", annotation.instance()).equals(FanoutConsumer.ALL_INSTANCES)) {
             if (annotation.fromBeginning()
                     || !(annotation.tenant() + annotation.filter() + annotation.inFlight()).isEmpty()) {
-                throw bean.refused("with ALL_INSTANCES the application registers the instances; move tenant, filter,"
-                        + " inFlight and fromBeginning to their InstanceSpec");
+                throw bean.refused(
+                        "with ALL_INSTANCES the application registers the instances",
+                        "move tenant, filter," + " inFlight and fromBeginning to their InstanceSpec");
             }
             return null;
         }
@@ -219,28 +222,34 @@ record ConsumerDefinition(
             return;
         }
         if (tenants == Tenants.ALL || other.tenants == Tenants.ALL) {
-            throw bean.refused(other.bean + " also consumes queue '" + queue.name()
-                    + "', but a consumer of ALL_TENANTS takes all its items; give each bean its own queue");
+            throw bean.refused(
+                    other.bean + " also consumes queue '" + queue.name()
+                            + "', but a consumer of ALL_TENANTS takes all its items",
+                    "give each bean its own queue");
         }
         if (instance == null
                 || other.instance == null
                 || (instance.tenant().equals(other.instance.tenant())
                         && instance.id().equals(other.instance.id()))) {
-            throw bean.refused(other.bean + " consumes the same items of queue '" + queue.name()
-                    + "', and each item goes to only one of them; give each bean its own instance or queue");
+            throw bean.refused(
+                    other.bean + " consumes the same items of queue '" + queue.name()
+                            + "', and each item goes to only one of them",
+                    "give each bean its own instance or queue");
         }
         if (!declaresQueue() || !other.declaresQueue()) {
             return;
         }
         if (!Objects.equals(queue.stream(), other.queue.stream())
                 || !queue.delay().equals(other.queue.delay())) {
-            throw bean.refused(other.bean + " declares queue '" + queue.name()
-                    + "' with another stream or delay; use the same values, or another queue");
+            throw bean.refused(
+                    other.bean + " declares queue '" + queue.name() + "' with another stream or delay",
+                    "use the same values, or another queue");
         }
         String attribute = differentQueueAttribute(queue, other.queue);
         if (attribute != null) {
-            throw bean.refused(other.bean + " declares queue '" + queue.name() + "' with another " + attribute
-                    + "; set the same value on both");
+            throw bean.refused(
+                    other.bean + " declares queue '" + queue.name() + "' with another " + attribute,
+                    "set the same value on both");
         }
     }
 

@@ -91,7 +91,7 @@ record DeclaredBean(
         try {
             return convert.apply(properties.resolveRequiredPlaceholders(text));
         } catch (IllegalArgumentException invalid) {
-            throw refused(invalid.getMessage() + "; correct the attribute " + attribute);
+            throw refused(invalid.getMessage(), "correct the attribute " + attribute);
         }
     }
 

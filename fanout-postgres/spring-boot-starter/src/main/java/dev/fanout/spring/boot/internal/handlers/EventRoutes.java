@@ -60,17 +60,21 @@ record EventRoutes(List<Route> routes, @Nullable InvocableMethod reset, List<Inv
             throw bean.refused(
                     handlers.isEmpty() ? resets.getFirst() : handlers.getFirst(),
                     "the bean implements " + implemented.getSimpleName()
-                            + ", so fanout would not call its annotated methods; use either the interface or the annotations");
+                            + ", so fanout would not call its annotated methods",
+                    "use either the interface or the annotations");
         }
         if (implemented == null && handlers.isEmpty()) {
-            throw bean.refused(type.getSimpleName() + " has no handler; add an @OnEvent method or implement "
-                    + (role == Role.CONSUMER ? "ConsumerSpec.Handler" : "Projection")
-                    + ", and if a @Bean method creates the bean, declare that class as its return type");
+            throw bean.refused(
+                    type.getSimpleName() + " has no handler",
+                    "add an @OnEvent method or implement "
+                            + (role == Role.CONSUMER ? "ConsumerSpec.Handler" : "Projection")
+                            + ", and if a @Bean method creates the bean, declare that class as its return type");
         }
         if (resets.size() > 1) {
             throw bean.refused(
                     resets.get(1),
-                    DeclaredBean.signature(resets.getFirst()) + " also has @OnReset; keep one such method");
+                    DeclaredBean.signature(resets.getFirst()) + " also has @OnReset",
+                    "keep one such method");
         }
         List<InvocableMethod> byClass = new ArrayList<>();
         List<Route> routes = routes(bean, type, role, handlers, byClass);
@@ -122,7 +126,8 @@ record EventRoutes(List<Route> routes, @Nullable InvocableMethod reset, List<Inv
                     throw bean.refused(
                             method,
                             DeclaredBean.signature(other.handler().method()) + " also handles '" + route.pattern()
-                                    + "'; merge the methods, or move one to a bean of its own");
+                                    + "'",
+                            "merge the methods, or move one to a bean of its own");
                 }
             }
         }
@@ -151,7 +156,7 @@ record EventRoutes(List<Route> routes, @Nullable InvocableMethod reset, List<Inv
             }
         }
         throw bean.refused(
-                method, "@OnEvent names no event type; name one, or take a payload whose class has @FanoutEvent");
+                method, "@OnEvent names no event type", "name one, or take a payload whose class has @FanoutEvent");
     }
 
     private static Route route(DeclaredBean bean, String text, InvocableMethod handler) {
@@ -160,7 +165,7 @@ record EventRoutes(List<Route> routes, @Nullable InvocableMethod reset, List<Inv
             return new Route(
                     pattern, pattern.equals(ANY_TYPE) ? Filter.anyType() : Filter.type(pattern), handler, null);
         } catch (IllegalArgumentException invalid) {
-            throw bean.refused(handler.method(), invalid.getMessage() + "; correct the value of @OnEvent");
+            throw bean.refused(handler.method(), invalid.getMessage(), "correct the value of @OnEvent");
         }
     }
 
@@ -197,8 +202,8 @@ record EventRoutes(List<Route> routes, @Nullable InvocableMethod reset, List<Inv
             if (!declared.patterns().contains(route.pattern())) {
                 throw bean.refused(
                         route.handler().method(),
-                        "the bean's declared type has no handler for '" + route.pattern()
-                                + "'; declare the class that has this method as the return type of the @Bean method");
+                        "the bean's declared type has no handler for '" + route.pattern() + "'",
+                        "declare the class that has this method as the return type of the @Bean method");
             }
             invocable.add(
                     new Route(route.pattern(), route.types(), route.handler().invocableOn(bean, instance), null));
@@ -333,7 +338,7 @@ record EventRoutes(List<Route> routes, @Nullable InvocableMethod reset, List<Inv
 
     void reset(DeclaredBean bean, Object instance, @Nullable Connection tx) throws Exception {
         if (reset == null) {
-            throw bean.refused("it cannot be emptied for a rebuild; add an @OnReset method");
+            throw bean.refused("it cannot be emptied for a rebuild", "add an @OnReset method");
         }
         reset.reset(instance, tx);
     }

@@ -50,7 +50,8 @@ record FallbackMethod(InvocableMethod invocable, @Nullable MethodTransaction tra
             throw bean.refused(
                     method,
                     "the fallback of a transactional handler runs in the delivery's transaction, which NOT_SUPPORTED and"
-                            + " NEVER exclude; give it a @Transactional without that propagation");
+                            + " NEVER exclude",
+                    "give it a @Transactional without that propagation");
         }
         transaction.refuseStricterIsolation();
         return new FallbackMethod(
@@ -84,12 +85,12 @@ record FallbackMethod(InvocableMethod invocable, @Nullable MethodTransaction tra
         return bean.refused(
                 handler,
                 "its fallback must be the method void " + signature + ", which "
-                        + bean.type().getSimpleName() + " lacks; "
-                        + (nameExists
-                                ? "return void, and take the handler's parameters and then a String. That is the summary"
-                                        + " of the last failure, because the exception itself is not stored"
-                                : "add it, or correct the attribute fallback, which takes no placeholder. If a @Bean"
-                                        + " method creates the bean, declare its class as the return type"));
+                        + bean.type().getSimpleName() + " lacks",
+                (nameExists
+                        ? "return void, and take the handler's parameters and then a String. That is the summary"
+                                + " of the last failure, because the exception itself is not stored"
+                        : "add it, or correct the attribute fallback, which takes no placeholder. If a @Bean"
+                                + " method creates the bean, declare its class as the return type"));
     }
 
     /** Returns the form that goes through the bean's proxy. */

@@ -204,8 +204,9 @@ public final class HandlerDeclarer implements FanoutCustomizer {
             Map<String, DeclaredBean> owners) {
         DeclaredBean other = owners.putIfAbsent(child.name(), bean);
         if (other != null) {
-            throw bean.refused(other + " also uses the name '" + child.name()
-                    + "'; the cursor is stored under the name, so give each bean its own");
+            throw bean.refused(
+                    other + " also uses the name '" + child.name() + "'",
+                    "the cursor is stored under the name, so give each bean its own");
         }
         streamsOfChildren.put(child.name(), child.stream());
         try {
@@ -237,7 +238,8 @@ public final class HandlerDeclarer implements FanoutCustomizer {
             requireDeclared(bean);
             throw bean.refused(
                     subscriber,
-                    "the bean's declared type lacks this method; declare its class as the return type of the @Bean method");
+                    "the bean's declared type lacks this method",
+                    "declare its class as the return type of the @Bean method");
         }
         return stream;
     }
@@ -258,7 +260,8 @@ public final class HandlerDeclarer implements FanoutCustomizer {
         factory.getBeansOfType(Fanout.class, false, false); // builds a lazy engine
         if (!declared) {
             throw bean.refused(
-                    "the application's own Fanout bean does not declare it; in the method that builds that bean,"
+                    "the application's own Fanout bean does not declare it",
+                    "in the method that builds that bean,"
                             + " apply every FanoutCustomizer bean to its builder, and every PostgresStoreCustomizer bean to the store's");
         }
     }

@@ -139,7 +139,8 @@ sealed class HandlerProjection
         }
         if (reset == null) {
             throw first().bean()
-                    .refused("it cannot be emptied for a rebuild; add an @OnReset(\"" + first().name() + "\") method");
+                    .refused(
+                            "it cannot be emptied for a rebuild", "add an @OnReset(\"" + first().name() + "\") method");
         }
         reset.invocable(first().transactional()).reset(reset.bean().instance(), tx);
     }

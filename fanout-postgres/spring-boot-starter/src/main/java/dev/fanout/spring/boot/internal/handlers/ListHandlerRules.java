@@ -19,8 +19,8 @@ final class ListHandlerRules {
                     || !method.annotation().fallback().isEmpty()) {
                 throw refused(
                         method,
-                        "maxAttempts counts the calls of each event, and a failed list blames none of its events; remove"
-                                + " maxAttempts and any fallback");
+                        "maxAttempts counts the calls of each event, and a failed list blames none of its events",
+                        "remove" + " maxAttempts and any fallback");
             }
         }
     }
@@ -30,16 +30,17 @@ final class ListHandlerRules {
         if (child.concurrency() > 1) {
             throw refused(
                     first,
-                    "a concurrency above 1 gives each call one entity; set it to 1, and add partitions for parallel calls");
+                    "a concurrency above 1 gives each call one entity",
+                    "set it to 1, and add partitions for parallel calls");
         }
         if (child.isTransactionPerEvent()) {
-            throw refused(first, "REQUIRES_NEW gives each event its own transaction; remove the propagation");
+            throw refused(first, "REQUIRES_NEW gives each event its own transaction", "remove the propagation");
         }
         if (child.isStrictOrder() && !first.transactional()) {
             throw refused(
                     first,
-                    "without a transaction, later events of the list could pass one that fails;"
-                            + " remove strictOrder, or add @Transactional");
+                    "without a transaction, later events of the list could pass one that fails",
+                    "remove strictOrder, or add @Transactional");
         }
     }
 
@@ -53,15 +54,17 @@ final class ListHandlerRules {
                     throw refused(
                             method,
                             "its @Transactional selects another transaction manager than that of fanout's DataSource, which"
-                                    + " gives each event its own transaction; move @Transactional to another bean that the"
-                                    + " handler calls at least once");
+                                    + " gives each event its own transaction",
+                            "move @Transactional to another bean that the" + " handler calls at least once");
                 }
             }
         }
     }
 
-    private static StartRefusedException refused(FanoutHandlerMethod method, String problem) {
+    private static StartRefusedException refused(FanoutHandlerMethod method, String problem, String remedy) {
         return method.bean()
-                .refused("the handler '" + method.name() + "' takes a list, but " + problem + ". Or take one event");
+                .refused(
+                        "the handler '" + method.name() + "' takes a list, but " + problem,
+                        remedy + ". Or take one event");
     }
 }

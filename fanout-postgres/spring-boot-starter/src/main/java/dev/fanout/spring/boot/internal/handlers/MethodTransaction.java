@@ -40,7 +40,8 @@ record MethodTransaction(DeclaredBean bean, Method method, TransactionAttribute 
         if (attribute.getIsolationLevel() > TransactionDefinition.ISOLATION_READ_COMMITTED) {
             throw bean.refused(
                     method,
-                    "a transactional handler runs at READ COMMITTED; remove the isolation level, or move the"
+                    "a transactional handler runs at READ COMMITTED",
+                    "remove the isolation level, or move the"
                             + " transaction to another bean that the handler calls at least once");
         }
     }
@@ -51,7 +52,8 @@ record MethodTransaction(DeclaredBean bean, Method method, TransactionAttribute 
         if (!TransactionManagers.runsDeliveries(bean.factory(), qualifier)) {
             throw bean.refused(
                     method,
-                    "its transaction manager does not store the handler's position, so its writes could repeat; name"
+                    "its transaction manager does not store the handler's position, so its writes could repeat",
+                    "name"
                             + " the manager of fanout's DataSource, or move the transaction to another bean that the"
                             + " handler calls at least once");
         }
@@ -70,8 +72,8 @@ record MethodTransaction(DeclaredBean bean, Method method, TransactionAttribute 
             throw bean.refused(
                     method,
                     "its @Transactional selects a reactive transaction manager, or cannot choose between that and another,"
-                            + " so every event would fail; "
-                            + (own.isEmpty()
+                            + " so every event would fail",
+                    (own.isEmpty()
                                     ? "define a JdbcTransactionManager on fanout's DataSource, and name it in @Transactional"
                                     : "write @Transactional(\"" + own.getFirst() + "\")")
                             + ": see docs/recipes/publish-from-webflux.md");

@@ -41,9 +41,11 @@ public record MissingDataSource(
                 .map(DeclaredBean::name)
                 .toList();
         if (!idle.isEmpty()) {
-            throw new StartRefusedException("the beans " + idle + " would receive no event, because fanout needs a JDBC"
-                    + " DataSource, and Spring Boot ignores spring.datasource.url beside R2DBC; define a DataSource bean as in"
-                    + " docs/recipes/publish-from-webflux.md, or set fanout.enabled=false");
+            throw StartRefusedException.of(
+                    "the beans " + idle + " would receive no event, because fanout needs a JDBC"
+                            + " DataSource, and Spring Boot ignores spring.datasource.url beside R2DBC",
+                    "define a DataSource bean as in"
+                            + " docs/recipes/publish-from-webflux.md, or set fanout.enabled=false");
         }
     }
 

@@ -43,15 +43,16 @@ record ProjectionDefinition(
         }
         if (role != Role.TRANSACTIONAL) {
             if (annotation.transactionPerEvent()) {
-                throw bean.refused("transactionPerEvent needs a transactional projection; set transactional = true,"
-                        + " or remove transactionPerEvent");
+                throw bean.refused(
+                        "transactionPerEvent needs a transactional projection",
+                        "set transactional = true," + " or remove transactionPerEvent");
             }
             child = annotation.selfGated() ? child.selfGated(projection) : child.projection(projection);
             return new ProjectionDefinition(bean, child, projection, fallback);
         }
         if (annotation.selfGated()) {
             throw bean.refused(
-                    "selfGated is for external stores, but the projection is transactional; remove selfGated");
+                    "selfGated is for external stores, but the projection is transactional", "remove selfGated");
         }
         return new ProjectionDefinition(bean, child.transactional(projection), projection, fallback);
     }
@@ -89,8 +90,9 @@ record ProjectionDefinition(
         Class<?> handle = ResolvableType.forClass(TransactionalProjection.class, bean.type())
                 .resolveGeneric(0);
         if (handle != null && !handle.isAssignableFrom(Connection.class)) {
-            throw bean.refused("it expects a " + handle.getName()
-                    + " as its transaction; implement TransactionalProjection<java.sql.Connection>");
+            throw bean.refused(
+                    "it expects a " + handle.getName() + " as its transaction",
+                    "implement TransactionalProjection<java.sql.Connection>");
         }
         return annotation.transactional() || !Projection.class.isAssignableFrom(bean.type())
                 ? Role.TRANSACTIONAL

@@ -161,7 +161,7 @@ public final class QueueConsumers extends PhasedLifecycle implements SmartInitia
         try {
             queue.declareForAllTenants(instance);
         } catch (IllegalStateException notDeclared) {
-            throw definition.bean().refused("ALL_TENANTS needs this application to declare the queue; set stream");
+            throw definition.bean().refused("ALL_TENANTS needs this application to declare the queue", "set stream");
         }
     }
 
@@ -199,8 +199,9 @@ public final class QueueConsumers extends PhasedLifecycle implements SmartInitia
     private static RuntimeException unknownQueue(ConsumerDefinition definition) {
         return definition
                 .bean()
-                .refused("there is no queue named '" + definition.queue().name()
-                        + "'; set stream to declare the queue, or correct the name");
+                .refused(
+                        "there is no queue named '" + definition.queue().name() + "'",
+                        "set stream to declare the queue, or correct the name");
     }
 
     @Override

@@ -53,8 +53,9 @@ final class RateDefinitions {
     ChildSpec<Connection> queue(ChildSpec<Connection> queue) {
         FanoutProperties.RateLimit values = valuesOf(queue);
         if (values.rebuildRate() != null) {
-            throw new StartRefusedException("fanout.rate-limits." + queue.name()
-                    + ".rebuild-rate is set, but a queue is not rebuilt; remove the property");
+            throw StartRefusedException.of(
+                    "fanout.rate-limits." + queue.name() + ".rebuild-rate is set, but a queue is not rebuilt",
+                    "remove the property");
         }
         Optional<Rate> configured = property(queue, "rate", values.rate());
         if (configured.isPresent()) {
@@ -79,8 +80,9 @@ final class RateDefinitions {
             if (rateOf(consumer).isPresent()
                     && !declared.contains(consumer.queue().name())) {
                 throw consumer.bean()
-                        .refused("rate belongs to the queue's declaration; set stream to declare the queue, or declare"
-                                + " instanceRate(..) there");
+                        .refused(
+                                "rate belongs to the queue's declaration",
+                                "set stream to declare the queue, or declare" + " instanceRate(..) there");
             }
         }
         // An append-only process often shares the properties without having the beans.
@@ -88,9 +90,10 @@ final class RateDefinitions {
             if (!properties.appendOnly()
                     && declared.stream().noneMatch(child -> RelaxedNames.matches(name, child))
                     && sinks.stream().noneMatch(all -> all.declares(name))) {
-                throw new StartRefusedException("fanout.rate-limits." + name + " matches no handler and no"
-                        + " queue that a @FanoutConsumer declares; use one of " + declared
-                        + ", or remove the properties");
+                throw StartRefusedException.of(
+                        "fanout.rate-limits." + name + " matches no handler and no"
+                                + " queue that a @FanoutConsumer declares",
+                        "use one of " + declared + ", or remove the properties");
             }
         }
     }

@@ -25,7 +25,7 @@ record ScheduleDefinition(DeclaredBean bean, InvocableMethod method, String name
                 ScheduleDefinition other = byName.put(schedule.name, schedule);
                 if (other != null) {
                     throw bean.refused(
-                            method, other.bean + " also has a schedule '" + other.name + "'; give each its own name");
+                            method, other.bean + " also has a schedule '" + other.name + "'", "give each its own name");
                 }
             }
         }

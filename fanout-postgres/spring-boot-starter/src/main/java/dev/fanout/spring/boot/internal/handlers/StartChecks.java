@@ -119,12 +119,19 @@ public final class StartChecks implements SmartInitializingSingleton {
 
     private void checkReset(NamedReset reset) {
         if (registry.handlers().stream().noneMatch(handler -> handler.isResetBy(reset))) {
-            String problem = registry.handlers().stream()
-                            .anyMatch(handler -> handler.name().equals(reset.name()))
-                    ? "the bean's declared type lacks this method; declare its class as the return type of the @Bean method"
-                    : "no @FanoutHandler is named '" + reset.name()
-                            + "'; correct the name, or omit it in a @FanoutProjection";
-            throw reset.bean().refused(reset.method(), problem);
+            boolean isNamed = registry.handlers().stream()
+                    .anyMatch(handler -> handler.name().equals(reset.name()));
+            throw isNamed
+                    ? reset.bean()
+                            .refused(
+                                    reset.method(),
+                                    "the bean's declared type lacks this method",
+                                    "declare its class as the return type of the @Bean method")
+                    : reset.bean()
+                            .refused(
+                                    reset.method(),
+                                    "no @FanoutHandler is named '" + reset.name() + "'",
+                                    "correct the name, or omit it in a @FanoutProjection");
         }
     }
 
@@ -135,8 +142,8 @@ public final class StartChecks implements SmartInitializingSingleton {
             throw actual.bean()
                     .refused(
                             method,
-                            "the bean's declared type lacks this method or its annotations; declare the class that has"
-                                    + " them as the return type of the @Bean method");
+                            "the bean's declared type lacks this method or its annotations",
+                            "declare the class that has" + " them as the return type of the @Bean method");
         }
         factory.getBeanProvider(Fanout.class).ifUnique(fanout -> actual.checkDecodable(fanout.codec()));
         if (!actual.annotation().stream().isEmpty()) {
@@ -151,16 +158,16 @@ public final class StartChecks implements SmartInitializingSingleton {
 
     /** Without the customizer, a JdbcTemplate in the projection would commit on its own and repeat after a failure. */
     private void requireSpringTransactions(DeclaredBean bean) {
-        String problem = "its effects would not join the delivery's transaction; ";
+        String problem = "its effects would not join the delivery's transaction";
         if (!DataSourceSelection.isDetermined(factory)) {
-            throw bean.refused(problem + "mark the DataSource that fanout uses as @Primary or @FanoutDataSource");
+            throw bean.refused(problem, "mark the DataSource that fanout uses as @Primary or @FanoutDataSource");
         }
         DeliveryTransactionCustomizer customizer =
                 factory.getBeanProvider(DeliveryTransactionCustomizer.class).getIfAvailable();
         if (customizer != null && !customizer.isApplied()) {
             throw bean.refused(
-                    problem
-                            + "in the method that builds the application's own Fanout bean, apply every PostgresStoreCustomizer bean to the store's builder");
+                    problem,
+                    "in the method that builds the application's own Fanout bean, apply every PostgresStoreCustomizer bean to the store's builder");
         }
     }
 

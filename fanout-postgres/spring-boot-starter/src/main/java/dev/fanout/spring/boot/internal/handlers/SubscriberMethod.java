@@ -49,7 +49,7 @@ final class SubscriberMethod implements Subscriber {
     SubscriberMethod(Fanout<?> fanout, DeclaredBean bean, Method method, String stream) {
         FanoutSubscriber annotation = annotationOf(method);
         if (!bean.factory().isSingleton(bean.name())) {
-            throw bean.refused(method, "a subscription calls one object; make the bean a singleton");
+            throw bean.refused(method, "a subscription calls one object", "make the bean a singleton");
         }
         this.fanout = fanout;
         this.bean = bean;
@@ -61,7 +61,8 @@ final class SubscriberMethod implements Subscriber {
                     method,
                     "onGap must name exactly one method of the bean, but " + gapMethods.size() + " are called '"
                             + annotation.onGap()
-                            + "'; correct the name, or add a method that discards what the bean has derived from the stream");
+                            + "'",
+                    "correct the name, or add a method that discards what the bean has derived from the stream");
         }
         this.gapHandler =
                 InvocableMethod.onGap(bean, bean.type(), gapMethods.getFirst()).invocableOn(bean, instance);
@@ -152,7 +153,7 @@ final class SubscriberMethod implements Subscriber {
                     ? Filter.anyType()
                     : Filter.type(patterns[0], patterns);
         } catch (IllegalArgumentException invalid) {
-            throw bean.refused(handler.method(), invalid.getMessage() + "; correct the attribute types");
+            throw bean.refused(handler.method(), invalid.getMessage(), "correct the attribute types");
         }
     }
 

@@ -58,8 +58,10 @@ final class TableNames {
                 String other = writers.putIfAbsent(inCatalog(table), handler.name());
                 if (other != null) {
                     throw handler.bean()
-                            .refused("the handlers '" + other + "' and '" + handler.name() + "' both name the table "
-                                    + table + "; give their methods one name, or each handler its own table");
+                            .refused(
+                                    "the handlers '" + other + "' and '" + handler.name() + "' both name the table "
+                                            + table,
+                                    "give their methods one name, or each handler its own table");
                 }
             }
         }

@@ -118,12 +118,18 @@ public final class UndeclaredHandlers implements BeanPostProcessor, ApplicationC
                 .findFirst()
                 .ifPresent(method -> {
                     String job = annotation == FanoutConsumer.class ? " without a value" : "";
-                    String reason = JobMethods.isJob(method)
-                            ? "the bean's declared type lacks it; declare "
-                                    + bean.type().getSimpleName() + " as the return type of the @Bean method"
-                            : "@" + annotation.getSimpleName() + job
-                                    + " applies only to a class or a @Bean method; move the annotation to the class and add @OnEvent to the method, or add @Bean";
-                    throw bean.refused(method, "fanout would never call it, because " + reason);
+                    String because = "fanout would never call it, because ";
+                    throw JobMethods.isJob(method)
+                            ? bean.refused(
+                                    method,
+                                    because + "the bean's declared type lacks it",
+                                    "declare " + bean.type().getSimpleName()
+                                            + " as the return type of the @Bean method")
+                            : bean.refused(
+                                    method,
+                                    because + "@" + annotation.getSimpleName() + job
+                                            + " applies only to a class or a @Bean method",
+                                    "move the annotation to the class and add @OnEvent to the method, or add @Bean");
                 });
     }
 
@@ -133,8 +139,8 @@ public final class UndeclaredHandlers implements BeanPostProcessor, ApplicationC
                 : !EventRoutes.annotated(bean, annotation).isEmpty();
         if (annotated && declared.stream().noneMatch(one -> isSame(one, bean))) {
             throw bean.refused(
-                    "fanout would never call it, because the bean's declared type lacks @" + annotation.getSimpleName()
-                            + "; declare " + bean.type().getSimpleName() + " as the return type of the @Bean method");
+                    "fanout would never call it, because the bean's declared type lacks @" + annotation.getSimpleName(),
+                    "declare " + bean.type().getSimpleName() + " as the return type of the @Bean method");
         }
     }
 

@@ -47,7 +47,8 @@ public final class ConfiguredSink {
         this.creator = creator;
         this.declaresStart = fromHistory != null;
         if (stream == null || stream.isBlank()) {
-            throw new StartRefusedException(key + ".stream is missing; set it to the name of a stream or of documents");
+            throw StartRefusedException.of(
+                    key + ".stream is missing", "set it to the name of a stream or of documents");
         }
         // Each event replaces its entity's whole document, so an index needs only the newest one.
         Map<String, Object> attributes = Map.ofEntries(
@@ -89,8 +90,9 @@ public final class ConfiguredSink {
                     + Objects.requireNonNullElse(values.index(), name).strip();
             String other = indexes.putIfAbsent(index, name);
             if (other != null) {
-                throw new StartRefusedException("fanout.opensearch." + other + " also writes to the index '" + index
-                        + "'; set fanout.opensearch." + name + ".index to another one");
+                throw StartRefusedException.of(
+                        "fanout.opensearch." + other + " also writes to the index '" + index + "'",
+                        "set fanout.opensearch." + name + ".index to another one");
             }
             Class<?> type = load(beans, "opensearch", "OpenSearchSink", name, appendOnly);
             if (type != null) {
@@ -119,8 +121,8 @@ public final class ConfiguredSink {
 
     static boolean isOn(String key, String value) {
         if (!value.strip().matches("(?i)true|on|yes|1|false|off|no|0")) {
-            throw new StartRefusedException(
-                    key + " is '" + FanoutException.oneLine(value) + "'; set it to true or false");
+            throw StartRefusedException.of(
+                    key + " is '" + FanoutException.oneLine(value) + "'", "set it to true or false");
         }
         return value.strip().matches("(?i)true|on|yes|1");
     }
@@ -134,8 +136,9 @@ public final class ConfiguredSink {
         if (optional) {
             return null;
         }
-        throw new StartRefusedException("fanout." + module + "." + name
-                + " declares a sink, but its module is missing; add the dependency dev.fanout:fanout-" + module);
+        throw StartRefusedException.of(
+                "fanout." + module + "." + name + " declares a sink, but its module is missing",
+                "add the dependency dev.fanout:fanout-" + module);
     }
 
     /**

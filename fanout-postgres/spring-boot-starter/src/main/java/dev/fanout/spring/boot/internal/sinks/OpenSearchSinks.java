@@ -60,15 +60,15 @@ final class OpenSearchSinks {
             case "rebuild" -> builder.rebuildOnMappingChange();
             case "report" -> {}
             default ->
-                throw new StartRefusedException(sink + ".on-mapping-change is unknown; set it to report or rebuild");
+                throw StartRefusedException.of(sink + ".on-mapping-change is unknown", "set it to report or rebuild");
         }
         if (isExisting) {
             if (values.mapping() != null
                     || values.settings() != null
                     || !values.onMappingChange().strip().equalsIgnoreCase("report")) {
-                throw new StartRefusedException(
-                        sink
-                                + ".existing-index leaves the index to the application; remove mapping, settings and on-mapping-change");
+                throw StartRefusedException.of(
+                        sink + ".existing-index leaves the index to the application",
+                        "remove mapping, settings and on-mapping-change");
             }
             return builder.existingIndex(index).build();
         }

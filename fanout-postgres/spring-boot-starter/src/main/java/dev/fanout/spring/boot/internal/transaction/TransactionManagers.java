@@ -94,7 +94,7 @@ public record TransactionManagers(ListableBeanFactory beans, DataSource dataSour
     private void refuseOrWarn(String cause, String remedy) {
         if (beans instanceof ConfigurableListableBeanFactory factory
                 && HibernateTenancy.isUsedTransactionally(factory)) {
-            throw new StartRefusedException(subject() + " cannot run: " + cause + ". " + remedy);
+            throw StartRefusedException.of(subject() + " cannot run: " + cause + ".", remedy);
         }
         beans.getBeanProvider(StatusWarnings.class)
                 .ifAvailable(warnings -> projections.forEach(name -> warnings.addAdvice(
