@@ -10,7 +10,7 @@ import dev.fanout.Fanout;
 import dev.fanout.spring.boot.autoconfigure.FanoutAutoConfiguration;
 import dev.fanout.spring.boot.autoconfigure.FanoutHandlersAutoConfiguration;
 import dev.fanout.spring.boot.internal.FanoutLifecycle;
-import dev.fanout.spring.boot.internal.handlers.SubscriberBeans;
+import dev.fanout.spring.boot.internal.handlers.lifecycle.SubscriberBeans;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
 import java.lang.reflect.Method;

@@ -11,7 +11,7 @@ import dev.fanout.spring.boot.internal.append.PublishedEventListener;
 import dev.fanout.spring.boot.internal.append.TransactionTracker;
 import dev.fanout.spring.boot.internal.append.TransactionalEventAppender;
 import dev.fanout.spring.boot.internal.handlers.HandlerDeclarer;
-import dev.fanout.spring.boot.internal.handlers.UnhandledTimers;
+import dev.fanout.spring.boot.internal.handlers.check.UnhandledTimers;
 import dev.fanout.spring.boot.internal.transaction.TransactionManagers;
 import java.sql.Connection;
 import org.springframework.beans.factory.ListableBeanFactory;

@@ -19,6 +19,14 @@ import dev.fanout.spring.boot.FanoutCustomizer;
 import dev.fanout.spring.boot.internal.FanoutProperties;
 import dev.fanout.spring.boot.internal.SinkProperties;
 import dev.fanout.spring.boot.internal.append.EventMapping;
+import dev.fanout.spring.boot.internal.handlers.bean.DeclaredBean;
+import dev.fanout.spring.boot.internal.handlers.bean.DeclaredReader;
+import dev.fanout.spring.boot.internal.handlers.bean.EventClasses;
+import dev.fanout.spring.boot.internal.handlers.bean.EventRoutes;
+import dev.fanout.spring.boot.internal.handlers.handler.HandlerDefinition;
+import dev.fanout.spring.boot.internal.handlers.job.ConsumerDefinition;
+import dev.fanout.spring.boot.internal.handlers.projection.AuditDefinitions;
+import dev.fanout.spring.boot.internal.handlers.projection.ProjectionDefinition;
 import java.lang.reflect.Method;
 import java.sql.Connection;
 import java.util.HashMap;
@@ -217,21 +225,21 @@ public final class HandlerDeclarer implements FanoutCustomizer {
         }
     }
 
-    HandlerRegistry registry() {
+    public HandlerRegistry registry() {
         return registry;
     }
 
     /** Returns empty before the engine is built, and for an application without entity types. */
-    Optional<StreamPlan> plan() {
+    public Optional<StreamPlan> plan() {
         return Optional.ofNullable(plan);
     }
 
-    Optional<AuditDefinitions> audits() {
+    public Optional<AuditDefinitions> audits() {
         return Optional.ofNullable(audits);
     }
 
     /** Returns the stream that a subscriber names, or else the one that was inferred while the engine was built. */
-    String streamOf(DeclaredBean bean, Method subscriber) {
+    public String streamOf(DeclaredBean bean, Method subscriber) {
         HandlerRegistry.Subscriber named = HandlerRegistry.Subscriber.of(bean, subscriber);
         String stream = streamsOfSubscribers.getOrDefault(keyOf(named), named.stream());
         if (stream.isEmpty()) {
@@ -245,18 +253,18 @@ public final class HandlerDeclarer implements FanoutCustomizer {
     }
 
     /** Returns whether the stream of an annotated child may get an append. */
-    boolean mayReach(Append append, String child) {
+    public boolean mayReach(Append append, String child) {
         String stream = streamsOfChildren.get(child);
         return stream == null || plan == null || plan.mayReceive(stream, append);
     }
 
     /** Returns whether a child's stream gets the entity type of each class that the start finds, because the application does not declare it. */
-    boolean hasGrowingStream(String child) {
+    public boolean hasGrowingStream(String child) {
         String stream = streamsOfChildren.get(child);
         return stream != null && plan != null && !plan.declared().contains(stream);
     }
 
-    void requireDeclared(DeclaredBean bean) {
+    public void requireDeclared(DeclaredBean bean) {
         factory.getBeansOfType(Fanout.class, false, false); // builds a lazy engine
         if (!declared) {
             throw bean.refused(

@@ -9,6 +9,8 @@ import dev.fanout.spring.boot.FanoutProjection;
 import dev.fanout.spring.boot.internal.FanoutProperties;
 import dev.fanout.spring.boot.internal.RelaxedNames;
 import dev.fanout.spring.boot.internal.SinkProperties;
+import dev.fanout.spring.boot.internal.handlers.bean.DeclaredBean;
+import dev.fanout.spring.boot.internal.handlers.job.ConsumerDefinition;
 import java.sql.Connection;
 import java.util.List;
 import java.util.Objects;

@@ -10,6 +10,12 @@ import dev.fanout.Subscriber;
 import dev.fanout.Subscription;
 import dev.fanout.internal.runtime.SanitizingLogger;
 import dev.fanout.spring.boot.FanoutSubscriber;
+import dev.fanout.spring.boot.internal.handlers.bean.DeclaredBean;
+import dev.fanout.spring.boot.internal.handlers.bean.EventClasses;
+import dev.fanout.spring.boot.internal.handlers.bean.EventRoutes;
+import dev.fanout.spring.boot.internal.handlers.bean.FallbackMethod;
+import dev.fanout.spring.boot.internal.handlers.bean.InvocableMethod;
+import dev.fanout.spring.boot.internal.handlers.bean.UnreachableHandlers;
 import java.lang.reflect.Method;
 import java.lang.reflect.Type;
 import java.time.Duration;
@@ -26,7 +32,7 @@ import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.core.io.ResourceLoader;
 
 /** A checked {@link FanoutSubscriber} method with its gap method. */
-final class SubscriberMethod implements Subscriber {
+public final class SubscriberMethod implements Subscriber {
 
     private static final SanitizingLogger LOG = SanitizingLogger.of(SubscriberMethod.class);
 
@@ -46,7 +52,7 @@ final class SubscriberMethod implements Subscriber {
     private volatile boolean stopped;
     private volatile CompletableFuture<Void> lastCall = CompletableFuture.completedFuture(null);
 
-    SubscriberMethod(Fanout<?> fanout, DeclaredBean bean, Method method, String stream) {
+    public SubscriberMethod(Fanout<?> fanout, DeclaredBean bean, Method method, String stream) {
         FanoutSubscriber annotation = annotationOf(method);
         if (!bean.factory().isSingleton(bean.name())) {
             throw bean.refused(method, "a subscription calls one object", "make the bean a singleton");
@@ -84,7 +90,7 @@ final class SubscriberMethod implements Subscriber {
         UnreachableHandlers.check(bean, handler, filter::passesType, "", stream);
     }
 
-    DeclaredBean bean() {
+    public DeclaredBean bean() {
         return bean;
     }
 
@@ -158,7 +164,7 @@ final class SubscriberMethod implements Subscriber {
     }
 
     /** Subscribes, and then calls the gap method. The monitor holds back events until that has returned. */
-    Subscription start() {
+    public Subscription start() {
         Subscription first;
         synchronized (this) {
             stopped = false;
@@ -175,7 +181,7 @@ final class SubscriberMethod implements Subscriber {
     }
 
     /** Drops further calls, and returns the end of the running one. The next start begins with a gap. */
-    CompletableFuture<Void> stop() {
+    public CompletableFuture<Void> stop() {
         stopped = true;
         return lastCall;
     }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Turns annotated beans into projections and queue consumers. Not public API. */
+/** Finds the annotated beans, and declares their children while the engine is built. Not public API. */
 @NullMarked
 package dev.fanout.spring.boot.internal.handlers;
 

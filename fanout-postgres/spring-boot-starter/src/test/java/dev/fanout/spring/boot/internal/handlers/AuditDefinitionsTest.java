@@ -16,6 +16,7 @@ import dev.fanout.postgres.AuditQuery;
 import dev.fanout.spring.boot.FanoutProjection;
 import dev.fanout.spring.boot.autoconfigure.FanoutAutoConfiguration;
 import dev.fanout.spring.boot.autoconfigure.FanoutHandlersAutoConfiguration;
+import dev.fanout.spring.boot.internal.handlers.projection.BeanStore;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
 import java.lang.reflect.Method;

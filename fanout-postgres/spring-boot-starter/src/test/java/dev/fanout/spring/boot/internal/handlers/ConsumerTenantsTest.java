@@ -16,6 +16,7 @@ import dev.fanout.Status;
 import dev.fanout.spring.boot.FanoutConsumer;
 import dev.fanout.spring.boot.FanoutCustomizer;
 import dev.fanout.spring.boot.OnEvent;
+import dev.fanout.spring.boot.internal.handlers.lifecycle.QueueConsumers;
 import dev.fanout.testkit.FanoutTest;
 import dev.fanout.testkit.TestDatabase;
 import java.util.List;
