@@ -316,6 +316,7 @@ final class ReaderPlanner {
             // Without a default stream, no single one is known to get the events of every publisher.
             boolean hasNoDefault = own.isEmpty() && !known.contains(defaultName(entity));
             sources.addAll(own);
+            own.forEach(source -> draft.noteRoutes(source, Set.of(entity)));
             if (needsHistory || (isGained && (mayRebuild || hasNoDefault))) {
                 sources.addAll(known);
             }
