@@ -81,7 +81,8 @@ public record InclusionRules(Layout layout, Map<Integer, List<Integer>> sources)
                         .orElseThrow(() -> refused(
                                 declared.name(),
                                 name,
-                                "no such stream is declared or stored; declare it, or correct the name"))
+                                "no such stream is declared or stored",
+                                "declare it, or correct the name"))
                         .no())
                 .filter(source -> !stored.contains(source))
                 .sorted()
@@ -101,23 +102,27 @@ public record InclusionRules(Layout layout, Map<Integer, List<Integer>> sources)
     private void check(Layout.Stream stream, Layout.Stream source) {
         Optional<Layout.Attachment> link = layout.feeding(stream).or(() -> layout.feeding(source));
         String reason;
+        String remedy;
         List<Integer> further = sources.get(source.no());
         if (source.no() == stream.no()) {
-            reason = "a stream cannot include itself, and inclusions form no chain or cycle; remove that name";
+            reason = "a stream cannot include itself, and inclusions form no chain or cycle";
+            remedy = "remove that name";
         } else if (further != null) {
             reason = "'" + source.name() + "' includes " + names(further)
-                    + " itself, and inclusions form no chain or cycle; include only streams that include none";
+                    + " itself, and inclusions form no chain or cycle";
+            remedy = "include only streams that include none";
         } else if (source.lane() != stream.lane()) {
             reason = "they use the lanes " + stream.lane() + " and " + source.lane()
                     + ", and only one relay can order their"
-                    + " events; declare the including stream with the lane that all its sources share";
+                    + " events";
+            remedy = "declare the including stream with the lane that all its sources share";
         } else if (link.isPresent()) {
-            reason = "child '" + link.get().child() + "' publishes to one of them, and neither may have a parent;"
-                    + " include the parent's stream instead, and filter in the projection";
+            reason = "child '" + link.get().child() + "' publishes to one of them, and neither may have a parent";
+            remedy = "include the parent's stream instead, and filter in the projection";
         } else {
             return;
         }
-        throw refused(stream.name(), source.name(), reason);
+        throw refused(stream.name(), source.name(), reason, remedy);
     }
 
     /** Refuses to delete a source. */
@@ -168,7 +173,7 @@ public record InclusionRules(Layout layout, Map<Integer, List<Integer>> sources)
                 .toList();
     }
 
-    private static StartRefusedException refused(String stream, String source, String reason) {
-        return new StartRefusedException("stream '" + stream + "' cannot include '" + source + "': " + reason);
+    private static StartRefusedException refused(String stream, String source, String reason, String remedy) {
+        return StartRefusedException.of("stream '" + stream + "' cannot include '" + source + "': " + reason, remedy);
     }
 }

@@ -100,7 +100,13 @@ public enum Invariant {
     LISTS("a list keeps its handler's bounds, never mixes replays and new events, and its failure blames no event"),
     /** Claims ahead keep {@code inFlight} and each entity's order, make no job dead, and repeat at most 100 ms of finished calls. */
     CLAIMS_AHEAD(
-            "claims ahead keep inFlight and the order, make no job dead, and repeat at most 100 ms of finished calls");
+            "claims ahead keep inFlight and the order, make no job dead, and repeat at most 100 ms of finished calls"),
+    /** A schedule runs each due time once and never early, or one late run replaces those that it has missed. */
+    SCHEDULES("a schedule runs each due time once and never early, or one late run replaces those that it has missed"),
+    /** A handler that a running process declares gets its events, or the status says why not. */
+    PLANNED_STREAMS("a handler that a running process declares gets its events, or the status says why not"),
+    /** A new handler or method changes nothing that another reader receives. */
+    OTHER_READERS("a new handler or method changes nothing that another reader receives");
 
     private final String sentence;
 

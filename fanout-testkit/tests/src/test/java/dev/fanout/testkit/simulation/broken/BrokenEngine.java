@@ -10,9 +10,11 @@ import dev.fanout.testkit.simulation.OneClaimAheadPhase;
 import dev.fanout.testkit.simulation.OneFlowPhase;
 import dev.fanout.testkit.simulation.OneJoinPhase;
 import dev.fanout.testkit.simulation.OneListRun;
+import dev.fanout.testkit.simulation.OneSchedulePhase;
 import dev.fanout.testkit.simulation.OneSlowHandlerPhase;
 import dev.fanout.testkit.simulation.OneWideningPhase;
 import dev.fanout.testkit.simulation.Options;
+import dev.fanout.testkit.simulation.RandomDeploys;
 import dev.fanout.testkit.simulation.Use;
 import org.jspecify.annotations.Nullable;
 
@@ -506,6 +508,48 @@ enum BrokenEngine {
             "false",
             Invariant.CLAIMS_AHEAD),
 
+    READER_NOT_MOVED(
+            "a handler that gains an entity type stays on a stream that lacks it",
+            "dev.fanout.internal.plan.ReaderPlanner",
+            "position.filter(this::mustMove).isPresent()",
+            "false",
+            Invariant.PLANNED_STREAMS),
+
+    DEFAULT_STREAM_WIDENED(
+            "a handler adds its further entity types to a default stream that others read",
+            "dev.fanout.internal.plan.ReaderPlanner",
+            "return name.equals(defaultName(entity))",
+            "return true",
+            Invariant.OTHER_READERS),
+
+    NEW_ROUTE_NOT_AWAITED(
+            "a start does not wait until running processes have read a new route",
+            "dev.fanout.internal.plan.DraftStreams",
+            "return addsRoute;",
+            "return false;",
+            Invariant.PLANNED_STREAMS),
+
+    DUE_TIME_NOT_UNIQUE(
+            "a timer that two replicas set gives two runs",
+            "dev.fanout.internal.schedule.ScheduleRunner",
+            "run.key(key)",
+            "run",
+            Invariant.SCHEDULES),
+
+    OVERDUE_TIMER_CANCELLED(
+            "a start after downtime cancels the missed run",
+            "dev.fanout.internal.schedule.ScheduleRunner",
+            "!timer.dueAt().isAfter(now)",
+            "false",
+            Invariant.SCHEDULES),
+
+    FAILED_RUN_NOT_REPLACED(
+            "a failing run blocks the later ones",
+            "dev.fanout.internal.schedule.ScheduleRunner",
+            ".orElse(0L) > event.version()",
+            ".orElse(0L) < 0",
+            Invariant.SCHEDULES),
+
     ITEM_WITHOUT_LEASE(
             "a consumer starts an item after the item's lease has expired",
             "dev.fanout.internal.consumer.ItemDispatcher",
@@ -519,7 +563,7 @@ enum BrokenEngine {
     private final String replacement;
     private final @Nullable Use feature;
 
-    /** For a mutant that only slow handlers, lists or claims ahead expose, the invariant that it must break. */
+    /** For a mutant that only one phase exposes, the invariant that it must break. */
     private final @Nullable Invariant callBound;
 
     /** For a mutant that only a flow phase exposes, the name of the property that it must violate. */
@@ -610,6 +654,8 @@ enum BrokenEngine {
             case GAINED_SOURCE_IGNORED, PRUNED_TYPES_IGNORED -> OneWideningPhase.class;
             case LIST_BLAMES_FIRST_EVENT, LIST_TOO_LONG -> OneListRun.class;
             case CLAIM_AHEAD_COUNTS, ITEM_IN_FLIGHT_OVERTAKEN -> OneClaimAheadPhase.class;
+            case READER_NOT_MOVED, DEFAULT_STREAM_WIDENED, NEW_ROUTE_NOT_AWAITED -> RandomDeploys.class;
+            case DUE_TIME_NOT_UNIQUE, OVERDUE_TIMER_CANCELLED, FAILED_RUN_NOT_REPLACED -> OneSchedulePhase.class;
             case ATTEMPTS_FORGOTTEN_AT_TAKEOVER -> OneAttemptLimitPhase.class;
             default -> callBound != null ? OneSlowHandlerPhase.class : OneSeed.class;
         };
