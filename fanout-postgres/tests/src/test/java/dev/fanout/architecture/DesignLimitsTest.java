@@ -10,9 +10,13 @@ import com.tngtech.archunit.core.importer.ImportOption;
 import dev.fanout.internal.problem.ProblemKind;
 import dev.fanout.internal.store.Storage;
 import dev.fanout.postgres.PostgresStore;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** Limits the size of the design. A change that needs one more removes another, and each release lowers the limits to its counts. */
@@ -21,6 +25,7 @@ class DesignLimitsTest {
     private static final int MAX_TABLES = 72;
     private static final int MAX_PROBLEM_KINDS = 93;
     private static final int MAX_STORE_METHODS = 340;
+    private static final int MAX_STARTER_LINES = 17_235;
 
     private static final Pattern TABLE_STATEMENT = Pattern.compile(
             "(?im)^\\s*(create|drop) (?:unlogged )?table (?:if (?:not )?exists )?\"?fanout\"?\\.\"?(\\w+)");
@@ -43,6 +48,19 @@ class DesignLimitsTest {
     @Test
     void the_number_of_problem_kinds_does_not_grow() {
         assertThat(ProblemKind.values()).hasSizeLessThanOrEqualTo(MAX_PROBLEM_KINDS);
+    }
+
+    /** Counts every line of the main sources. Logic belongs in the core, where the simulator runs it and plain Java gets it. */
+    @Test
+    void the_starter_does_not_grow() throws IOException {
+        long lines = 0;
+        try (Stream<Path> files = Files.walk(Path.of("../spring-boot-starter/src/main/java"))) {
+            for (Path source : files.filter(Files::isRegularFile).toList()) {
+                lines += Files.readAllLines(source).size();
+            }
+        }
+
+        assertThat(lines).as("lines of the starter").isBetween(1L, (long) MAX_STARTER_LINES);
     }
 
     /** Counts the abstract methods of the top-level interfaces in {@code internal.store}. Each overload counts. */
