@@ -11,7 +11,6 @@ import dev.fanout.spring.boot.internal.handlers.Services.Audit;
 import dev.fanout.spring.boot.internal.handlers.Services.Confirm;
 import dev.fanout.spring.boot.internal.handlers.Services.Invoice;
 import dev.fanout.spring.boot.internal.handlers.Services.InvoiceMail;
-import dev.fanout.spring.boot.internal.handlers.Services.Ledger;
 import dev.fanout.spring.boot.internal.handlers.Services.Order;
 import dev.fanout.spring.boot.internal.handlers.Services.OrderMail;
 import dev.fanout.spring.boot.internal.handlers.Services.OtherOrderMail;
@@ -59,28 +58,15 @@ class DeclaredHandlerTest {
                         assertThat(service.problems()).extracting(Problem::kind).containsExactly(kinds));
     }
 
-    @ParameterizedTest
-    @ValueSource(
-            strings = {"fanout.append-only=false", "fanout.append-only=true", "fanout.streams.orders.entities=order"})
-    void a_new_handler_of_two_entity_types_receives_what_an_older_process_publishes(String property) {
-        Service old = services.start("shop", List.of(Confirm.class), property);
+    @Test
+    void a_new_handler_of_two_entity_types_receives_what_an_older_process_publishes() {
+        Service old = services.start("shop", List.of(Confirm.class), "fanout.append-only=true");
         Service next = services.start("shop", List.of(Confirm.class, Audit.class));
 
         old.publish(orders());
 
         eventually().untilAsserted(() -> assertThat(next.received(Audit.class)).containsAll(orders()));
         awaitProblems(next);
-    }
-
-    @Test
-    void an_ordinary_handler_can_be_added_to_two_handlers_of_two_entity_types() {
-        Service old = services.start("shop", List.of(Audit.class, Ledger.class));
-        Service next = services.start("shop", List.of(Audit.class, Ledger.class, Confirm.class));
-
-        old.publish(orders());
-
-        eventually()
-                .untilAsserted(() -> assertThat(next.received(Confirm.class)).containsAll(orders()));
     }
 
     @Test

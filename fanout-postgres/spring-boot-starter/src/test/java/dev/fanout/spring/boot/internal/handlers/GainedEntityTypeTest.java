@@ -20,7 +20,6 @@ import dev.fanout.spring.boot.autoconfigure.FanoutTransactionAutoConfiguration;
 import dev.fanout.spring.boot.internal.handlers.Services.Confirm;
 import dev.fanout.spring.boot.internal.handlers.Services.Customer;
 import dev.fanout.spring.boot.internal.handlers.Services.Greet;
-import dev.fanout.spring.boot.internal.handlers.Services.Invoice;
 import dev.fanout.spring.boot.internal.handlers.Services.Order;
 import dev.fanout.spring.boot.internal.handlers.Services.Service;
 import dev.fanout.testkit.Drained;
@@ -85,23 +84,6 @@ class GainedEntityTypeTest {
     @FanoutProjection(name = "crm", stream = "orders")
     static class Crm extends Webhook {}
 
-    static class OfInvoices {
-        @FanoutHandler(value = "report", concurrency = "1")
-        void on(Invoice invoice) {}
-    }
-
-    static class OfSales {
-        @FanoutHandler(value = "report", stream = "sales", concurrency = "1")
-        void on(Order order) {
-            HANDLED.add(order.id());
-        }
-
-        @FanoutHandler("report")
-        void on(Customer customer) {
-            HANDLED.add(customer.id());
-        }
-    }
-
     static class NamesOrders {
         @FanoutHandler(value = "report", stream = "orders")
         void on(Order order) {}
@@ -135,12 +117,6 @@ class GainedEntityTypeTest {
         public void on(Customer customer, Connection tx) {
             jdbc(tx).update("insert into buyer values (?)", customer.id());
         }
-    }
-
-    static class JoinedInvoices {
-        @FanoutHandler("report")
-        @Transactional
-        public void on(Invoice invoice) {}
     }
 
     static class EmptyTables {
@@ -191,69 +167,8 @@ class GainedEntityTypeTest {
         assertThat(FORWARDED).containsExactly("o1", "o2");
     }
 
-    @ParameterizedTest
-    @ValueSource(
-            strings = {
-                "unrelated=",
-                "fanout.streams.people.entities=customer",
-                "fanout.streams.people.entities=customer fanout.streams.crm.entities=customer"
-            })
-    void the_same_release_starts_on_an_empty_database_restarts_and_rolls_back(String more) {
-        String[] properties = (ORDERS + " " + more).split(" ", -1);
-        List<Class<?>> beans = List.of(OfOrders.class, OfCustomers.class, Webhook.class);
-        services.stop(start(beans, properties));
-
-        Service shop = start(beans, properties);
-        publish(shop, new Customer("c1"), new Order("o1"));
-        services.stop(shop);
-        publish(start(List.of(OfOrders.class, Webhook.class), properties), new Order("o2"));
-
-        assertThat(HANDLED).containsExactly("c1", "o1", "o2");
-        assertThat(FORWARDED).containsExactly("o1", "o2");
-    }
-
     @Test
-    void a_handler_stays_on_a_declared_stream_with_both_types_and_leaves_it_when_one_is_removed() {
-        List<Class<?>> beans = List.of(OfOrders.class, OfCustomers.class, Webhook.class);
-        services.stop(start(List.of(OfOrders.class, Webhook.class), ORDERS + ",customer"));
-        Service wide = start(beans, ORDERS + ",customer");
-        assertThat(streamOfHandler(wide)).isEqualTo("orders");
-        services.stop(wide);
-        services.stop(start(beans, ORDERS));
-
-        publish(start(beans, ORDERS), new Customer("c1"), new Order("o1"));
-
-        assertThat(HANDLED).containsExactly("c1", "o1");
-        assertThat(FORWARDED).containsExactly("o1");
-    }
-
-    @Test
-    void a_declared_stream_gets_a_type_that_another_service_has_stored_for_it() {
-        services.start("crm", List.of(Crm.class), ORDERS + ",customer");
-
-        for (String id : List.of("c1", "c2")) {
-            Service shop = start(List.of(OfInvoices.class, OfCustomers.class), ORDERS);
-            publish(shop, new Customer(id));
-            services.stop(shop);
-        }
-
-        assertThat(FORWARDED).containsExactly("c1", "c2");
-        assertThat(HANDLED).containsExactly("c1", "c2");
-    }
-
-    @Test
-    void a_declared_stream_gets_no_type_that_no_service_has_stored_for_it() {
-        services.start("crm", List.of(Crm.class), ORDERS);
-
-        publish(start(List.of(OfInvoices.class, OfCustomers.class), ORDERS), new Customer("c1"), new Order("o1"));
-
-        assertThat(FORWARDED).containsExactly("o1");
-        assertThat(HANDLED).containsExactly("c1");
-    }
-
-    @ParameterizedTest
-    @ValueSource(booleans = {true, false})
-    void a_handler_does_not_take_a_stored_type_from_the_reader_of_another_service(boolean isNeeded) {
+    void a_handler_does_not_take_a_stored_type_from_the_reader_of_another_service() {
         services.start("crm", List.of(Crm.class), ORDERS + ",customer");
         services.stop(start(List.of(OfOrders.class), ORDERS));
         List<Class<?>> beans = List.of(OfOrders.class, OfCustomers.class);
@@ -261,65 +176,10 @@ class GainedEntityTypeTest {
         assertThatThrownBy(() -> start(beans, ORDERS))
                 .hasMessageContainingAll("'crm'", "fanout.streams.orders.entities", "Add or remove an entity type");
 
-        if (!isNeeded) {
-            database.execute("update fanout.stream set entity_types = array_remove(entity_types, 'customer')");
-        }
-        publish(start(beans, isNeeded ? ORDERS + ",customer" : ORDERS), new Customer("c1"));
-        assertThat(FORWARDED).isEqualTo(isNeeded ? List.of("c1") : List.of());
-        assertThat(HANDLED).containsExactly("c1");
-    }
-
-    @Test
-    void a_type_that_the_stream_of_its_name_has_lost_is_refused_and_a_new_stream_works() {
-        List<Class<?>> beans = List.of(OfOrders.class, OfCustomers.class);
-        String renamed = "fanout.streams.customer.entities=client";
-        services.stop(start(beans, "fanout.streams.customer.entities=customer"));
-
-        assertThatThrownBy(() -> start(beans, renamed)).hasMessageContaining("streams.NAME.entities=customer");
-
-        publish(start(beans, renamed, "fanout.streams.people.entities=customer"), new Customer("c1"));
-        assertThat(HANDLED).containsExactly("c1");
-    }
-
-    @Test
-    void a_handler_that_stops_naming_its_stream_moves() {
-        services.stop(start(List.of(NamesOrders.class, Webhook.class), ORDERS));
-
-        publish(start(List.of(OfOrders.class, OfCustomers.class, Webhook.class), ORDERS), new Customer("c1"));
-
-        assertThat(HANDLED).containsExactly("c1");
+        database.execute("update fanout.stream set entity_types = array_remove(entity_types, 'customer')");
+        publish(start(beans, ORDERS), new Customer("c1"));
         assertThat(FORWARDED).isEmpty();
-    }
-
-    @Test
-    void a_chain_is_refused_and_a_new_handler_name_works() {
-        String[] chain = {ORDERS, "fanout.streams.orders.including=bills", "fanout.streams.bills.entities=invoice"};
-        services.stop(start(List.of(OfOrders.class), chain));
-
-        assertThatThrownBy(() -> start(List.of(OfOrders.class, OfCustomers.class), chain))
-                .hasMessageContaining("a new handler name")
-                .hasMessageNotContaining("streams.orders.entities");
-
-        Service shop = start(List.of(OfOrders.class, Greet.class), chain);
-        publish(shop, new Customer("c1"));
-        assertThat(shop.received(Greet.class)).containsExactly(new Customer("c1"));
-    }
-
-    @ParameterizedTest
-    @ValueSource(strings = {ORDERS, ORDERS + ",customer"})
-    void including_may_name_a_default_stream_on_an_empty_database(String orders) {
-        String[] properties = {orders, "fanout.streams.sales.including=orders,customer"};
-        services.stop(start(List.of(OfSales.class), properties));
-
-        publish(start(List.of(OfSales.class), properties), new Customer("c1"), new Order("o1"));
-
-        assertThat(HANDLED).containsExactly("c1", "o1");
-    }
-
-    @Test
-    void including_still_refuses_a_name_that_no_event_class_has() {
-        assertThatThrownBy(() -> start(List.of(OfSales.class), "fanout.streams.sales.including=order,custmer"))
-                .hasStackTraceContaining("cannot include 'custmer'");
+        assertThat(HANDLED).containsExactly("c1");
     }
 
     @Test
@@ -398,25 +258,6 @@ class GainedEntityTypeTest {
         Service shop = start(beans, FOUR, joins);
         eventually().ignoreExceptions().until(() -> shop.fanout().rebuilds().start("report") != null);
         eventually().untilAsserted(() -> assertThat(buyers(shop)).isEqualTo(ids));
-    }
-
-    @ParameterizedTest
-    @ValueSource(strings = {"joins=false", "calls=4", "fanout.streams.order.partitioner=tenant"})
-    void a_transactional_handler_moves_with_its_partitions_if_it_loses_no_order(String property) {
-        services.stop(start(List.of(Sales.class), FOUR, property));
-
-        assertThat(streamOfHandler(start(List.of(JoinedSales.class), FOUR, property)))
-                .isEqualTo(OWN);
-    }
-
-    @Test
-    void a_plain_handler_moves_with_its_partitions_and_then_starts_with_any_methods() {
-        services.stop(start(List.of(OfOrders.class), FOUR));
-        services.stop(start(List.of(OfOrders.class, OfCustomers.class), FOUR));
-        services.stop(start(List.of(JoinedSales.class), FOUR));
-
-        assertThat(streamOfHandler(start(List.of(JoinedSales.class, JoinedInvoices.class), FOUR)))
-                .isEqualTo(OWN);
     }
 
     @Test

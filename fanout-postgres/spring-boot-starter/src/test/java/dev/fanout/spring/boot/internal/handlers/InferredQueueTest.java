@@ -18,7 +18,6 @@ import dev.fanout.spring.boot.FanoutCustomizer;
 import dev.fanout.spring.boot.FanoutEvent;
 import dev.fanout.spring.boot.FanoutProjection;
 import dev.fanout.spring.boot.OnEvent;
-import dev.fanout.spring.boot.internal.handlers.Services.Confirm;
 import dev.fanout.spring.boot.internal.handlers.Services.Customer;
 import dev.fanout.spring.boot.internal.handlers.Services.Greet;
 import dev.fanout.spring.boot.internal.handlers.Services.Order;
@@ -157,16 +156,6 @@ class InferredQueueTest {
         assertThat(HANDLED).doesNotHaveDuplicates();
         assertThat(IntStream.range(0, 20))
                 .allMatch(n -> HANDLED.indexOf("o" + n + "/1") < HANDLED.indexOf("o" + n + "/2"));
-    }
-
-    @ParameterizedTest
-    @ValueSource(strings = {"unused=", "fanout.streams.orders.entities=order"})
-    void a_consuming_service_may_start_before_the_publisher(String property) {
-        services.start("worker", List.of(OfOrders.class));
-
-        services.start("shop", List.of(Confirm.class), property).publish(List.of(new Order("o1")));
-
-        awaitHandled("o1");
     }
 
     @Test

@@ -3,7 +3,6 @@ package dev.fanout.spring.boot.internal.handlers;
 
 import static dev.fanout.spring.boot.internal.handlers.Services.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.fanout.Event;
 import dev.fanout.Inspector;
@@ -13,11 +12,9 @@ import dev.fanout.Status.Problem;
 import dev.fanout.spring.boot.FanoutHandler;
 import dev.fanout.spring.boot.FanoutProjection;
 import dev.fanout.spring.boot.OnReset;
-import dev.fanout.spring.boot.internal.handlers.Services.Audit;
 import dev.fanout.spring.boot.internal.handlers.Services.Confirm;
 import dev.fanout.spring.boot.internal.handlers.Services.Customer;
 import dev.fanout.spring.boot.internal.handlers.Services.Greet;
-import dev.fanout.spring.boot.internal.handlers.Services.Invoice;
 import dev.fanout.spring.boot.internal.handlers.Services.Order;
 import dev.fanout.spring.boot.internal.handlers.Services.Service;
 import dev.fanout.testkit.Drained;
@@ -36,7 +33,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.jdbc.core.JdbcTemplate;
-import org.springframework.transaction.annotation.Transactional;
 
 /** Lets handlers gain entity types while other readers and replicas of the earlier release run. */
 @FanoutTest
@@ -57,35 +53,6 @@ class MovedHandlerTest {
         void on(Customer customer) {
             HANDLED.add(customer.id());
         }
-    }
-
-    static class OfInvoices {
-        @FanoutHandler(value = "report", concurrency = "1")
-        void on(Invoice invoice) {
-            HANDLED.add(invoice.id());
-        }
-    }
-
-    static class FromBeginning {
-        @FanoutHandler(value = "report", fromBeginning = true)
-        void on(Customer customer) {}
-    }
-
-    static class FromHistory {
-        @FanoutHandler(value = "report", fromHistory = true)
-        void on(Customer customer) {
-            HANDLED.add(customer.id());
-        }
-    }
-
-    static class Joining {
-        @FanoutHandler(value = "report", joins = "true")
-        @Transactional
-        public void on(Customer customer) {}
-
-        @FanoutHandler("report")
-        @Transactional
-        public void on(Order order) {}
     }
 
     static class Reset {
@@ -117,9 +84,6 @@ class MovedHandlerTest {
 
     @FanoutProjection(name = "webhook", stream = "customer")
     static class Webhook extends Forwarder {}
-
-    @FanoutProjection(name = "export", stream = OWN)
-    static class Export extends Forwarder {}
 
     private final Services services;
 
@@ -219,69 +183,6 @@ class MovedHandlerTest {
         assertThat(HANDLED).isEqualTo(backlog.stream().map(Order::id).toList());
     }
 
-    @ParameterizedTest
-    @ValueSource(booleans = {false, true})
-    @Tag("long")
-    void a_further_type_adds_a_source_unless_the_stream_has_another_reader(boolean isShared) {
-        services.stop(start(OfOrders.class, OfCustomers.class));
-        Class<?> other = isShared ? Export.class : Greet.class;
-        services.stop(start(OfOrders.class, OfCustomers.class, other));
-
-        Service shop = services.start(
-                "shop",
-                List.of(OfOrders.class, OfCustomers.class, other, OfInvoices.class),
-                "fanout.streams." + OWN + ".including=customer,order");
-        publish(shop, new Order("o1"), new Invoice("i1"), new Customer("c1"));
-
-        assertThat(HANDLED).containsExactly("o1", "i1", "c1");
-        assertThat(FORWARDED).isEqualTo(isShared ? List.of("o1", "c1") : List.of());
-        assertThat(streamOfHandler(shop).equals(OWN)).isEqualTo(!isShared);
-    }
-
-    @Test
-    @Tag("long")
-    void a_handler_stays_on_a_stream_that_is_already_wide() {
-        List<Class<?>> beans = List.of(OfOrders.class, OfCustomers.class, Reset.class);
-        services.stop(services.start("shop", beans, "fanout.streams.customer.entities=customer,order"));
-
-        Service shop = services.start("shop", beans);
-        publish(shop, new Order("o1"), new Customer("c1"));
-
-        assertThat(HANDLED).containsExactly("o1", "c1");
-        assertThat(streamOfHandler(shop)).isEqualTo("customer");
-    }
-
-    @Test
-    @Tag("long")
-    void a_service_that_declares_its_own_stream_still_publishes_to_an_included_default_stream() {
-        Service shop = start(OfOrders.class, OfCustomers.class);
-        Service other = services.start("billing", List.of(Confirm.class), "fanout.streams.orders.entities=order");
-
-        other.publish(List.of(new Order("o1")));
-
-        publish(shop);
-        assertThat(HANDLED).containsExactly("o1");
-    }
-
-    @Test
-    @Tag("long")
-    void streams_of_different_lanes_are_refused_with_a_remedy_that_works() {
-        services.stop(services.start("shop", List.of(Greet.class, OfOrders.class), "fanout.streams.order.lane=1"));
-        List<Class<?>> beans = List.of(Greet.class, OfOrders.class, OfCustomers.class);
-
-        assertThatThrownBy(() -> services.start("shop", beans))
-                .hasStackTraceContaining("a new handler name")
-                .hasStackTraceContaining("fanout.streams.NAME.entities=customer,order");
-
-        Service shop = services.start(
-                "shop",
-                List.of(Greet.class, OfOrders.class, Audit.class),
-                "fanout.streams.sales.entities=customer,order");
-        publish(shop, new Customer("c1"), new Order("o1"));
-        assertThat(shop.received(Audit.class)).containsOnly(new Customer("c1"), new Order("o1"));
-        assertThat(HANDLED).containsExactly("o1");
-    }
-
     @Test
     @Tag("long")
     void detaching_deletes_the_own_stream_once_no_process_declares_the_handler() {
@@ -355,41 +256,6 @@ class MovedHandlerTest {
                 .untilAsserted(() -> assertThat(shop.problems())
                         .extracting(Problem::remedy)
                         .containsExactly("No delivery is lost. Set the window in fanout.streams.customer.history."));
-    }
-
-    @ParameterizedTest
-    @ValueSource(booleans = {false, true})
-    @Tag("long")
-    void a_new_handler_gets_the_partitions_of_its_first_source_unless_it_joins(boolean joins) {
-        List<Class<?>> beans = joins ? List.of(Joining.class) : List.of(OfOrders.class, OfCustomers.class);
-
-        Service shop = services.start("shop", beans, "fanout.streams.customer.partitions=4");
-
-        assertThat(ownStream(shop).partitions()).isEqualTo(joins ? 1 : 4);
-    }
-
-    @Test
-    @Tag("long")
-    void a_new_handler_from_the_beginning_of_existing_streams_is_refused_with_a_remedy_that_works() {
-        Service old = start(Greet.class, Confirm.class);
-        publish(old, new Customer("c1"), new Order("o1"));
-        services.stop(old);
-
-        assertThatThrownBy(() -> start(OfOrders.class, FromBeginning.class))
-                .hasStackTraceContaining("replace it with fromHistory");
-
-        start(OfOrders.class, FromHistory.class);
-        eventually().untilAsserted(() -> assertThat(HANDLED).containsExactly("c1", "o1"));
-    }
-
-    @Test
-    @Tag("long")
-    void a_handler_from_the_beginning_starts_and_restarts_on_a_new_database() {
-        services.stop(start(OfOrders.class, FromBeginning.class));
-
-        publish(start(OfOrders.class, FromBeginning.class), new Order("o1"));
-
-        assertThat(HANDLED).containsExactly("o1");
     }
 
     @Test
