@@ -45,7 +45,7 @@ record TypedHandlers<T>(List<Route<?, T>> routes, @Nullable TransactionalReset<T
         }
         if (declared != null && !declared.isAnyType()) {
             throw StartRefusedException.of(
-                    subject + "has a filter that names event types, but its handlers select" + " them:",
+                    subject + "has a filter that names event types, but its handlers select them:",
                     "remove the filter, or start it with Filter.anyType()");
         }
         Set<String> seen = new HashSet<>();

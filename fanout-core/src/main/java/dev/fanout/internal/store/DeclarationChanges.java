@@ -52,7 +52,7 @@ public final class DeclarationChanges {
                             + new TreeSet<>(declared.entityTypes()) + ", but is stored as a child of stream '"
                             + streamName(link.get().stream(), layout)
                             + "': a stream with a parent takes no appends.",
-                    "Declare a new stream for the entity types, or first" + " call children().detach(\""
+                    "Declare a new stream for the entity types, or first call children().detach(\""
                             + link.get().child() + "\")");
         }
     }
@@ -104,7 +104,7 @@ public final class DeclarationChanges {
                     "child " + declared.name() + " is declared with filter="
                             + declared.filter() + ", but stored with filter=" + stored
                             + ": attach(..) does not change a filter.",
-                    "Declare the child in the builder, which replaces the" + " filter and keeps the cursor");
+                    "Declare the child in the builder, which replaces the filter and keeps the cursor");
         }
     }
 
@@ -187,7 +187,7 @@ public final class DeclarationChanges {
         if (isAttached(newName, all)) {
             throw StartRefusedException.of(
                     refused + "a child of that name is attached",
-                    "choose another name, or first" + " call children().detach(\"" + newName + "\")");
+                    "choose another name, or first call children().detach(\"" + newName + "\")");
         }
         if (hasWork) {
             throw StartRefusedException.of(

@@ -434,7 +434,7 @@ public record Layout(
             throw StartRefusedException.of(
                     "child '" + attachment.child() + "' cannot be rebuilt yet: it has not"
                             + " finished the records from before its stream was repartitioned.",
-                    "Wait until it has, or detach" + " it, attach it at the tail and then rebuild it");
+                    "Wait until it has, or detach it, attach it at the tail and then rebuild it");
         }
     }
 

@@ -51,7 +51,7 @@ public final class StrictOrderValidator {
                         "child '" + child.name() + "' declares " + option + ", but its events pass"
                                 + " through stream '" + name
                                 + "', whose partitions keep no order across entities",
-                        "use a stream with" + " one partition or partitioned by tenant, or remove " + option);
+                        "use a stream with one partition or partitioned by tenant, or remove " + option);
             }
         }
     }

@@ -61,13 +61,13 @@ public record ServerInfo(
         }
         if (!row.getBoolean("array_nulls")) {
             throw StartRefusedException.of(
-                    "array_nulls is off, so the server would read a null in an array parameter" + " as the text NULL:",
+                    "array_nulls is off, so the server would read a null in an array parameter as the text NULL:",
                     "set array_nulls to on for this role or database");
         }
         // Only the first installation parses a string literal with a backslash.
         if (!row.getBoolean("standard_strings") && !row.getBoolean("has_history")) {
             throw StartRefusedException.of(
-                    "standard_conforming_strings is off, and the schema cannot be installed" + " that way:",
+                    "standard_conforming_strings is off, and the schema cannot be installed that way:",
                     "set standard_conforming_strings to on for this role or database");
         }
     }

@@ -54,7 +54,7 @@ public final class HostedMigration implements AutoCloseable {
         String schema = context.schema().value();
         if (table.equals(Migrations.HISTORY) && schema.equals(connection.getSchema())) {
             throw StartRefusedException.of(
-                    "schema " + schema + " is also Flyway's default schema, and fanout needs a" + " schema of its own:",
+                    "schema " + schema + " is also Flyway's default schema, and fanout needs a schema of its own:",
                     "give fanout another schema, or remove this one from Flyway's settings");
         }
     }

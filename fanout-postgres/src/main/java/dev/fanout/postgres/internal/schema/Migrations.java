@@ -126,7 +126,7 @@ record Migrations(StoreContext storeContext, MigrationMode mode) {
         if (!applied.isEmpty()
                 && !applied.getFirst().script().equals(wanted.getFirst().script())) {
             throw StartRefusedException.of(
-                    "schema " + schema() + " holds another application's Flyway history, which" + " begins with "
+                    "schema " + schema() + " holds another application's Flyway history, which begins with "
                             + applied.getFirst().script() + OWN_SCHEMA,
                     CHOOSE_SCHEMA);
         }

@@ -8,6 +8,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.EnumMap;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -143,7 +144,7 @@ final class SchedulePhase {
             }
             case ROLLING_RESTART -> expectEachRun(this::replaceAll);
             case DEPLOY -> {
-                release = Release.values()[(release.ordinal() + 1 + random.nextInt(2)) % Release.values().length];
+                release = List.copyOf(EnumSet.complementOf(EnumSet.of(release))).get(random.nextInt(2));
                 replaceAll();
             }
             case DOWNTIME -> downtime();

@@ -64,7 +64,7 @@ public final class FanoutConsoleAutoConfiguration {
     InitializingBean fanoutConsoleWebFluxCheck() {
         return () -> {
             throw StartRefusedException.of(
-                    ENABLED + " is true, but the console cannot be mounted in a WebFlux " + "application:",
+                    ENABLED + " is true, but the console cannot be mounted in a WebFlux application:",
                     "remove the property and run the command 'fanout console' instead");
         };
     }

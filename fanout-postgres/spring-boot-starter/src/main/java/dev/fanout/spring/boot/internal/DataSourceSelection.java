@@ -26,7 +26,7 @@ public final class DataSourceSelection {
         List<String> marked = marked(beans);
         if (marked.size() > 1) {
             throw StartRefusedException.of(
-                    "the beans " + marked + " have @FanoutDataSource, and an engine serves one" + " database:",
+                    "the beans " + marked + " have @FanoutDataSource, and an engine serves one database:",
                     "keep the annotation on one of them");
         }
         try {

@@ -186,7 +186,7 @@ public final class DocumentRegistry implements FanoutCustomizer, SmartInitializi
             throw StartRefusedException.of(
                     "bean '" + name + "' loads documents through a multi-tenant Hibernate session,"
                             + " which sees one tenant's rows, but a batch has the ids of all tenants",
-                    "use a view or a query" + " with a tenant column, or read through the loader's connection");
+                    "use a view or a query with a tenant column, or read through the loader's connection");
         }
     }
 
@@ -207,7 +207,7 @@ public final class DocumentRegistry implements FanoutCustomizer, SmartInitializi
 
     private static StartRefusedException severalEngines() {
         return StartRefusedException.of(
-                "Documents beans and fanout.documents need a single engine, but there are" + " several",
+                "Documents beans and fanout.documents need a single engine, but there are several",
                 "remove them, and call Documents.declare and DocumentStream.open for each engine");
     }
 

@@ -84,7 +84,7 @@ final class RateDefinitions {
                 throw consumer.bean()
                         .refused(
                                 "rate belongs to the queue's declaration",
-                                "set stream to declare the queue, or declare" + " instanceRate(..) there");
+                                "set stream to declare the queue, or declare instanceRate(..) there");
             }
         }
         // An append-only process often shares the properties without having the beans.

@@ -159,7 +159,7 @@ public final class SubscriberMethod implements Subscriber {
                     ? Filter.anyType()
                     : Filter.type(patterns[0], patterns);
         } catch (IllegalArgumentException invalid) {
-            throw bean.refused(handler.method(), invalid.getMessage(), "correct the attribute types");
+            throw bean.refused(handler.method(), String.valueOf(invalid.getMessage()), "correct the attribute types");
         }
     }
 

@@ -90,7 +90,7 @@ public record DeclaredBean(
         try {
             return convert.apply(properties.resolveRequiredPlaceholders(text));
         } catch (IllegalArgumentException invalid) {
-            throw refused(invalid.getMessage(), "correct the attribute " + attribute);
+            throw refused(String.valueOf(invalid.getMessage()), "correct the attribute " + attribute);
         }
     }
 

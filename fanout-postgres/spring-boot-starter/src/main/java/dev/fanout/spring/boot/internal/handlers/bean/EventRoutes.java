@@ -168,7 +168,7 @@ public record EventRoutes(List<Route> routes, @Nullable InvocableMethod reset, L
             return new Route(
                     pattern, pattern.equals(ANY_TYPE) ? Filter.anyType() : Filter.type(pattern), handler, null);
         } catch (IllegalArgumentException invalid) {
-            throw bean.refused(handler.method(), invalid.getMessage(), "correct the value of @OnEvent");
+            throw bean.refused(handler.method(), String.valueOf(invalid.getMessage()), "correct the value of @OnEvent");
         }
     }
 

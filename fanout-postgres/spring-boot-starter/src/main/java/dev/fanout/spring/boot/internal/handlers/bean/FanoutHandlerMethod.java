@@ -98,7 +98,7 @@ public record FanoutHandlerMethod(
                 throw bean.refused(
                         method,
                         payload.getName() + " extends ApplicationEvent, which fanout cannot store",
-                        "make it a record" + " or a plain class" + RECIPE);
+                        "make it a record or a plain class" + RECIPE);
             }
             FanoutEvent event = EventMapping.annotationOf(payload);
             if (event == null && (payload.isArray() || Iterable.class.isAssignableFrom(payload))) {
@@ -112,8 +112,7 @@ public record FanoutHandlerMethod(
                 throw bean.refused(
                         method,
                         payload.getName() + " would never arrive",
-                        "add @FanoutEvent to that class, or" + " to its subtypes in the application's packages"
-                                + RECIPE);
+                        "add @FanoutEvent to that class, or to its subtypes in the application's packages" + RECIPE);
             }
             // Only the codec can tell apart subclasses that share an event type.
             payloads.merge(event.type(), payload, (first, second) -> parameter);

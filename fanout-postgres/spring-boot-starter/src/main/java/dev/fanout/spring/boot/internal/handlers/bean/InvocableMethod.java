@@ -210,7 +210,7 @@ public final class InvocableMethod {
             throw bean.refused(
                     method,
                     "it is a Kotlin suspend function, and a delivery must stay on its thread until it has ended",
-                    "remove" + " suspend, and wrap the body in runBlocking");
+                    "remove suspend, and wrap the body in runBlocking");
         }
         if (Modifier.isPrivate(method.getModifiers()) || Modifier.isStatic(method.getModifiers())) {
             throw bean.refused(
@@ -221,7 +221,7 @@ public final class InvocableMethod {
             throw bean.refused(
                     method,
                     "with @Async, fanout would acknowledge the call before it has run",
-                    "remove @Async, and set concurrency" + " to handle events in parallel");
+                    "remove @Async, and set concurrency to handle events in parallel");
         }
     }
 
@@ -243,7 +243,7 @@ public final class InvocableMethod {
             throw bean.refused(
                     method,
                     "a payload can be null, so it does not fit " + type,
-                    "use the wrapper class," + " or in a @FanoutHandler a class that has @FanoutEvent");
+                    "use the wrapper class, or in a @FanoutHandler a class that has @FanoutEvent");
         }
     }
 
@@ -315,7 +315,7 @@ public final class InvocableMethod {
             throw bean.refused(
                     method,
                     "the bean is a JDK proxy, and none of its interfaces declares the method",
-                    "declare it in an interface," + " or set spring.aop.proxy-target-class=true");
+                    "declare it in an interface, or set spring.aop.proxy-target-class=true");
         }
         // A method that the subclass proxy does not override would run on the proxy itself, whose fields are null.
         if (AopUtils.isCglibProxy(instance) && !isOverriddenBy(instance.getClass())) {

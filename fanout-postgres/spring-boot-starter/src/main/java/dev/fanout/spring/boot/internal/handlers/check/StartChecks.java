@@ -155,7 +155,7 @@ public final class StartChecks implements SmartInitializingSingleton {
                     .refused(
                             method,
                             "the bean's declared type lacks this method or its annotations",
-                            "declare the class that has" + " them as the return type of the @Bean method");
+                            "declare the class that has them as the return type of the @Bean method");
         }
         factory.getBeanProvider(Fanout.class).ifUnique(fanout -> actual.checkDecodable(fanout.codec()));
         if (!actual.annotation().stream().isEmpty()) {

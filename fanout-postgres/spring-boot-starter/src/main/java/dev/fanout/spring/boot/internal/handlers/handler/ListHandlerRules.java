@@ -22,7 +22,7 @@ final class ListHandlerRules {
                 throw refused(
                         method,
                         "maxAttempts counts the calls of each event, and a failed list blames none of its events",
-                        "remove" + " maxAttempts and any fallback");
+                        "remove maxAttempts and any fallback");
             }
         }
     }
@@ -57,7 +57,7 @@ final class ListHandlerRules {
                             method,
                             "its @Transactional selects another transaction manager than that of fanout's DataSource, which"
                                     + " gives each event its own transaction",
-                            "move @Transactional to another bean that the" + " handler calls at least once");
+                            "move @Transactional to another bean that the handler calls at least once");
                 }
             }
         }

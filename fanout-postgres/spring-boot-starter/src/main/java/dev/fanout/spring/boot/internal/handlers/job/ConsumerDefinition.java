@@ -78,7 +78,7 @@ public record ConsumerDefinition(
         if (hasValue != annotation.queue().isEmpty()) {
             throw bean.refused(
                     "@FanoutConsumer needs either value or queue",
-                    "name the queue as in" + " @FanoutConsumer(\"exports\"), without the attribute queue");
+                    "name the queue as in @FanoutConsumer(\"exports\"), without the attribute queue");
         }
         EventRoutes methods = jobs.isEmpty() ? methods(bean, bean.type()) : HandlerDefinition.routesOf(jobs);
         int concurrency = bean.attribute(
@@ -190,7 +190,7 @@ public record ConsumerDefinition(
         if (attribute != null) {
             throw bean.refused(
                     attribute + " belongs to the queue's declaration",
-                    "set stream to declare the queue," + " or move " + attribute + " there");
+                    "set stream to declare the queue, or move " + attribute + " there");
         }
         if (!queue.delay().isZero()) {
             throw bean.refused(
@@ -206,7 +206,7 @@ public record ConsumerDefinition(
                     || !(annotation.tenant() + annotation.filter() + annotation.inFlight()).isEmpty()) {
                 throw bean.refused(
                         "with ALL_INSTANCES the application registers the instances",
-                        "move tenant, filter," + " inFlight and fromBeginning to their InstanceSpec");
+                        "move tenant, filter, inFlight and fromBeginning to their InstanceSpec");
             }
             return null;
         }

@@ -76,7 +76,7 @@ public final class AuditDefinitions {
             Audit audit = factory.getBean(name, Audit.class);
             if (audit.source() == null || audit.store() == null) {
                 throw StartRefusedException.of(
-                        "no projection names the Audit bean '" + name + "', so it is an audit in shadow" + " mode",
+                        "no projection names the Audit bean '" + name + "', so it is an audit in shadow mode",
                         "give it a source and a store, or name it in @FanoutProjection(auditBean = ..)");
             }
             builder.audit(name, configured(name, audit));
@@ -89,7 +89,7 @@ public final class AuditDefinitions {
                     && factory.getBeanProvider(SinkProperties.class).stream()
                             .noneMatch(sinks -> sinks.declares(name))) {
                 throw StartRefusedException.of(
-                        "fanout.audits." + name + " matches no @FanoutProjection and no Audit bean in" + " shadow mode",
+                        "fanout.audits." + name + " matches no @FanoutProjection and no Audit bean in shadow mode",
                         "use one of " + names + ", or remove the properties");
             }
         });

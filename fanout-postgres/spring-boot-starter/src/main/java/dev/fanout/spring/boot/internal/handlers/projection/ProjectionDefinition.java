@@ -53,7 +53,7 @@ public record ProjectionDefinition(
             if (annotation.transactionPerEvent()) {
                 throw bean.refused(
                         "transactionPerEvent needs a transactional projection",
-                        "set transactional = true," + " or remove transactionPerEvent");
+                        "set transactional = true, or remove transactionPerEvent");
             }
             child = annotation.selfGated() ? child.selfGated(projection) : child.projection(projection);
             return new ProjectionDefinition(bean, child, projection, fallback);
