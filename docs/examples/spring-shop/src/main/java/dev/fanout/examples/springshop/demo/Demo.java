@@ -7,7 +7,6 @@ import dev.fanout.Status;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.testkit.TestDatabase;
 import java.io.IOException;
-import java.io.PrintStream;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
@@ -18,6 +17,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.springframework.core.io.ClassPathResource;
@@ -31,14 +31,14 @@ final class Demo implements AutoCloseable {
     private static final String EXPORT_START = "An export starts at line (\\d+)";
 
     private final TestDatabase database;
-    private final PrintStream out;
+    private final Consumer<String> out;
     private final MailServer mail = new MailServer();
     private final Replica first;
     private final Replica second;
     /** The customers whose orders have committed. Each has placed one. */
     private final Set<String> customers = new HashSet<>();
 
-    Demo(TestDatabase database, PrintStream out) throws IOException {
+    Demo(TestDatabase database, Consumer<String> out) throws IOException {
         this.database = database;
         this.out = out;
         // Two replicas that run "create table if not exists" at the same moment can collide.
@@ -48,7 +48,7 @@ final class Demo implements AutoCloseable {
     }
 
     void run() throws IOException, SQLException {
-        out.println("The README's shop starts on two replicas, shop-1 and shop-2, with one PostgreSQL.");
+        out.accept("The README's shop starts on two replicas, shop-1 and shop-2, with one PostgreSQL.");
         first.address();
         second.address();
         // Like the command line, this engine is not started. It only reads the status and sends requests.
@@ -61,7 +61,8 @@ final class Demo implements AutoCloseable {
             schedule();
         }
         expectAllEffects();
-        out.printf("%nAll checks passed: each of the %d orders has its mail, stock and invoice.%n", customers.size());
+        out.accept("\nAll checks passed: each of the %d orders has its mail, stock and invoice."
+                .formatted(customers.size()));
     }
 
     /** Returns the address of the shop's page. */
@@ -70,10 +71,10 @@ final class Demo implements AutoCloseable {
     }
 
     private void commitAndRollBack() {
-        out.printf("%n1. Ada's order commits. Two handlers and a job follow.%n");
+        out.accept("\n1. Ada's order commits. Two handlers and a job follow.");
         order(first, "ada");
         expectAllEffects();
-        out.println("   Bob's card has expired, so his order rolls back, with its event. Cy's order commits.");
+        out.accept("   Bob's card has expired, so his order rolls back, with its event. Cy's order commits.");
         check(second.checkOut("bob", "bob@example.com", "expired").isError(), "Bob's order was accepted");
         // Cy's effects come after Bob's would, so their absence is no matter of timing.
         order(second, "cy");
@@ -82,7 +83,7 @@ final class Demo implements AutoCloseable {
     }
 
     private void mailOutage(Fanout<?> operator) throws IOException {
-        out.printf("%n2. The mail server goes down. Three more orders commit, and only their mails wait.%n");
+        out.accept("\n2. The mail server goes down. Three more orders commit, and only their mails wait.");
         mail.close();
         Stream.of("dan", "eve", "fay").forEach(customer -> order(first, customer));
         await("the stock and the invoices", this::stockAndInvoicesMatch);
@@ -91,8 +92,8 @@ final class Demo implements AutoCloseable {
         Status.Problem problem = mailProblem(operator).orElseThrow();
         // The root exception comes first, and the ones that wrap it follow in parentheses.
         String rootCause = problem.cause().replaceFirst(" \\(.*", "");
-        out.printf("   The status says: %s: %s%n", problem.subject(), rootCause);
-        out.println("   The mail server returns, and fanout's next retry sends the mails.");
+        out.accept("   The status says: %s: %s".formatted(problem.subject(), rootCause));
+        out.accept("   The mail server returns, and fanout's next retry sends the mails.");
         mail.restart();
         expectAllEffects();
         printEffects();
@@ -109,7 +110,7 @@ final class Demo implements AutoCloseable {
             order(i % 2 == 0 ? first : second, "guest-" + i);
         }
         int exported = customers.size();
-        out.printf("%n3. A job exports %d orders, while further orders arrive.%n", exported);
+        out.accept("\n3. A job exports %d orders, while further orders arrive.".formatted(exported));
         Replica killed;
         try (Connection connection = database.connect();
                 Statement statement = connection.createStatement()) {
@@ -125,7 +126,7 @@ final class Demo implements AutoCloseable {
                 order(killed, "extra-" + i);
             }
             killed.close();
-            out.printf("   The demo kills the job's replica with SIGKILL, after line %d.%n", exportedLines());
+            out.accept("   The demo kills the job's replica with SIGKILL, after line %d.".formatted(exportedLines()));
             connection.rollback();
         }
         Replica survivor = killed.equals(first) ? second : first;
@@ -134,7 +135,8 @@ final class Demo implements AutoCloseable {
         int resumedAt = Integer.parseInt(survivor.logged(EXPORT_START).getFirst());
         check(resumedAt > exported / 2, "The export started again at line " + resumedAt);
         await("the end of the export", () -> exportedLines() == exported);
-        out.printf("   The other replica resumes it at line %d, and ends at line %d.%n", resumedAt, exportedLines());
+        out.accept("   The other replica resumes it at line %d, and ends at line %d."
+                .formatted(resumedAt, exportedLines()));
         expectAllEffects();
         printEffects();
         killed.address();
@@ -155,7 +157,7 @@ final class Demo implements AutoCloseable {
         await("the read model", () -> first.sales().equals(right));
         database.execute("update sale set orders = 7");
         String damaged = first.sales();
-        out.printf("%n4. The killed replica is back. A bug damages a read model: %s%n", damaged);
+        out.accept("\n4. The killed replica is back. A bug damages a read model: %s".formatted(damaged));
         operator.rebuilds().request("sales", TIMEOUT);
         Set<String> answers = new HashSet<>();
         await("the rebuild", () -> {
@@ -164,7 +166,7 @@ final class Demo implements AutoCloseable {
         });
         check(Set.of(damaged, right).containsAll(answers), "During the rebuild, the shop answered " + answers);
         check(first.sales().equals(right), "After the rebuild, the shop answers " + first.sales());
-        out.printf("   fanout rebuilds it from the events, while it keeps answering: %s%n", first.sales());
+        out.accept("   fanout rebuilds it from the events, while it keeps answering: %s".formatted(first.sales()));
     }
 
     private void schedule() {
@@ -172,7 +174,8 @@ final class Demo implements AutoCloseable {
         await("three reports", () -> reportsDueAfter(since).stream().distinct().count() >= 3);
         List<Instant> runs = reportsDueAfter(since);
         check(runs.stream().distinct().count() == runs.size(), "A report ran twice: " + runs);
-        out.printf("   Both replicas have a schedule. It was due %1$d times, and ran %1$d times.%n", runs.size());
+        out.accept(
+                "   Both replicas have a schedule. It was due %1$d times, and ran %1$d times.".formatted(runs.size()));
     }
 
     private List<Instant> reportsDueAfter(Instant since) {
@@ -200,9 +203,8 @@ final class Demo implements AutoCloseable {
     }
 
     private void printEffects() {
-        out.printf(
-                "   Orders: %d, customers mailed: %d, items reserved: %d, invoices: %d%n",
-                orders(), mail.recipients().size(), reserved(), invoices());
+        out.accept("   Orders: %d, customers mailed: %d, items reserved: %d, invoices: %d"
+                .formatted(orders(), mail.recipients().size(), reserved(), invoices()));
     }
 
     private long orders() {

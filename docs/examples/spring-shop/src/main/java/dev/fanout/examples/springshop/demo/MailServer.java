@@ -4,6 +4,7 @@ package dev.fanout.examples.springshop.demo;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -42,7 +43,8 @@ final class MailServer implements AutoCloseable {
     }
 
     private HttpServer listen(int at) throws IOException {
-        HttpServer started = HttpServer.create(new InetSocketAddress(HOST, at), 0, "/", this::receive);
+        HttpServer started =
+                HttpServer.create(new InetSocketAddress(InetAddress.ofLiteral(HOST), at), 0, "/", this::receive);
         started.start();
         return started;
     }

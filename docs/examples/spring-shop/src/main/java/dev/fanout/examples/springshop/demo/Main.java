@@ -22,7 +22,7 @@ public final class Main {
         LoggingSystem.get(Main.class.getClassLoader()).setLogLevel(Logger.ROOT_LOGGER_NAME, LogLevel.ERROR);
         try (EmbeddedPostgres server = EmbeddedPostgres.start();
                 TestDatabase database = server.createDatabase();
-                Demo demo = new Demo(database, System.out)) {
+                Demo demo = new Demo(database, IO::println)) {
             demo.run();
             if (!Boolean.getBoolean("keep")) {
                 IO.println("To open the shop's page and fanout's console, run mvn again with -Dkeep.");

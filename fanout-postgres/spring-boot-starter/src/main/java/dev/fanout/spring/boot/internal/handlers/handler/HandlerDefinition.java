@@ -243,7 +243,7 @@ public final class HandlerDefinition {
         return methods;
     }
 
-    List<String> tables() {
+    public List<String> tables() {
         return tables;
     }
 

@@ -9,7 +9,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** The audited store that the engine holds in place of a projection's bean. It obtains the bean on first use. */
-final class BeanStore implements AuditedStore {
+public final class BeanStore implements AuditedStore {
 
     private final ProjectionDefinition definition;
     private volatile boolean obtained;
