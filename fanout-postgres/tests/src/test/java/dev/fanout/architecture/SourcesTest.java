@@ -37,7 +37,7 @@ class SourcesTest {
 
     /** The qualified name of an internal class outside the packages that all modules share, unless it is in a string. */
     private static final Pattern INTERNAL_CLASS = Pattern.compile(
-            "(?<![\".])dev\\.fanout\\.(?!internal\\.(?:text|error|store|problem|call|handler|ownership|bridge)\\.)"
+            "(?<![\".])dev\\.fanout\\.(?!internal\\.(?:text|error|store|problem|call|handler|ownership|bridge|plan)\\.)"
                     + "[a-z.]*internal\\.[a-z.]*[A-Z]\\w*");
 
     private static final Path ROOT = root();
@@ -106,6 +106,9 @@ class SourcesTest {
                         "dev.fanout.internal.json.PropertyNames",
                         "dev.fanout.internal.runtime.SanitizingLogger",
                         "dev.fanout.internal.runtime.Throwables",
+                        "dev.fanout.internal.schedule.Schedule",
+                        "dev.fanout.internal.schedule.ScheduleClock",
+                        "dev.fanout.internal.schedule.Scheduler",
                         "dev.fanout.documents.internal.definition.LoaderCall");
     }
 
