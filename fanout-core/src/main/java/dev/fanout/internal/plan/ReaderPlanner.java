@@ -121,7 +121,7 @@ final class ReaderPlanner {
         if (names.size() > 1 && !names.contains(defaultName(first))) {
             throw reader.refused(
                     "the streams " + names + " carry the events of " + reader,
-                    "select one with " + (reader.isQueue() ? "@FanoutConsumer" : "@FanoutHandler") + "(stream = ..)");
+                    "choose one with " + (reader.isQueue() ? "@FanoutConsumer" : "@FanoutHandler") + "(stream = ..)");
         }
         return names.size() == 1 ? names.getFirst() : defaultName(first);
     }

@@ -140,7 +140,7 @@ public final class StreamPlanner {
         if (names.size() > 1) {
             throw StartRefusedException.of(
                     subscriber.origin() + ": the streams " + names + " carry its events",
-                    "select one with stream = ..");
+                    "choose one with stream = ..");
         }
         draft.noteRoutes(names.getFirst(), entities);
         return names.getFirst();
