@@ -28,11 +28,13 @@ import org.springframework.boot.test.web.server.LocalServerPort;
 import org.springframework.http.HttpStatus;
 import org.springframework.http.HttpStatusCode;
 import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.test.annotation.DirtiesContext;
 import org.springframework.test.context.bean.override.mockito.MockitoBean;
 import org.springframework.web.client.RestClient;
 
 @Tag("long")
 @AutoConfigureFanout
+@DirtiesContext // DemoTest would take the cached engine's threads for its own
 @SpringBootTest(webEnvironment = WebEnvironment.RANDOM_PORT)
 class ShopTest {
 
