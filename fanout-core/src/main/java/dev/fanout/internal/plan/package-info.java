@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Selects the streams of an application that declares only its readers. It reads no store, and changes no argument. */
+/** Selects each reader's stream, and declares the missing ones. It reads no store, and changes no argument. */
 @NullMarked
 package dev.fanout.internal.plan;
 

@@ -170,7 +170,7 @@ public final class RandomDeploys implements LongFunction<Optional<String>> {
             // A publisher's declared stream may be unknown to another service. The status reports that for a handler,
             // but not
             // for a queue, as silent-faults.md says.
-            boolean isForeign = !event.service().equals(release.service())
+            boolean isForeign = !streams.get(event.service()).equals(streams.get(release.service()))
                     && streams.get(event.service()).matches(".*entities=\\S*" + event.type() + ".*");
             if (isForeign && handler.is("queue")) {
                 return;

@@ -54,6 +54,7 @@ class FanoutFailureAnalyzerTest {
                 .run(context -> assertThat(new FanoutFailureAnalyzer()
                                 .analyze(context.getStartupFailure())
                                 .getAction())
-                        .startsWith("Add @FanoutProjection or @FanoutConsumer to the class"));
+                        .startsWith("Add @FanoutProjection or @FanoutConsumer to the class")
+                        .doesNotContain("@OnReset"));
     }
 }

@@ -71,7 +71,7 @@ final class Demo implements AutoCloseable {
     }
 
     private void commitAndRollBack() {
-        out.accept("\n1. Ada's order commits. Two handlers and a job follow.");
+        out.accept("\n1. Ada's order commits. Its mail, stock and invoice follow.");
         order(first, "ada");
         expectAllEffects();
         out.accept("   Bob's card has expired, so his order rolls back, with its event. Cy's order commits.");
@@ -126,7 +126,8 @@ final class Demo implements AutoCloseable {
                 order(killed, "extra-" + i);
             }
             killed.close();
-            out.accept("   The demo kills the job's replica with SIGKILL, after line %d.".formatted(exportedLines()));
+            out.accept("   The demo kills the job's replica with SIGKILL, during the statement after line %d."
+                    .formatted(exportedLines()));
             connection.rollback();
         }
         Replica survivor = killed.equals(first) ? second : first;
@@ -166,7 +167,8 @@ final class Demo implements AutoCloseable {
         });
         check(Set.of(damaged, right).containsAll(answers), "During the rebuild, the shop answered " + answers);
         check(first.sales().equals(right), "After the rebuild, the shop answers " + first.sales());
-        out.accept("   fanout rebuilds it from the events, while it keeps answering: %s".formatted(first.sales()));
+        out.accept("   fanout rebuilds it from the events, while the old rows keep answering. Then: %s"
+                .formatted(first.sales()));
     }
 
     private void schedule() {
@@ -174,8 +176,8 @@ final class Demo implements AutoCloseable {
         await("three reports", () -> reportsDueAfter(since).stream().distinct().count() >= 3);
         List<Instant> runs = reportsDueAfter(since);
         check(runs.stream().distinct().count() == runs.size(), "A report ran twice: " + runs);
-        out.accept(
-                "   Both replicas have a schedule. It was due %1$d times, and ran %1$d times.".formatted(runs.size()));
+        out.accept("   Both replicas have a schedule. Each of its next %d runs was on only one of them."
+                .formatted(runs.size()));
     }
 
     private List<Instant> reportsDueAfter(Instant since) {

@@ -191,11 +191,13 @@ public final class StartChecks implements SmartInitializingSingleton {
         if (!methods.isEmpty()
                 && bean.annotation(FanoutProjection.class) == null
                 && bean.annotation(FanoutConsumer.class) == null) {
+            String otherwise = EventRoutes.annotated(bean, OnEvent.class).isEmpty()
+                    ? "To reset a @FanoutHandler, name it, as in @OnReset(\"sales\")"
+                    : "Or replace @OnEvent with @FanoutHandler(\"name\")";
             throw bean.refused(
                     methods.getFirst(),
                     "fanout would never call it",
-                    "add @FanoutProjection or @FanoutConsumer to the class or to its @Bean method."
-                            + " To reset a @FanoutHandler, name it, as in @OnReset(\"sales\")");
+                    "add @FanoutProjection or @FanoutConsumer to the class or to its @Bean method. " + otherwise);
         }
     }
 }
