@@ -31,6 +31,7 @@ open module dev.fanout.core {
     exports dev.fanout.internal.lag;
     exports dev.fanout.internal.log;
     exports dev.fanout.internal.ownership;
+    exports dev.fanout.internal.plan;
     exports dev.fanout.internal.problem;
     exports dev.fanout.internal.queue;
     exports dev.fanout.internal.ratelimit;
@@ -38,6 +39,7 @@ open module dev.fanout.core {
     exports dev.fanout.internal.relay;
     exports dev.fanout.internal.retention;
     exports dev.fanout.internal.runtime;
+    exports dev.fanout.internal.schedule;
     exports dev.fanout.internal.store;
     exports dev.fanout.internal.storecheck;
     exports dev.fanout.internal.subscription;
@@ -45,4 +47,6 @@ open module dev.fanout.core {
     exports dev.fanout.internal.timer;
     exports dev.fanout.internal.topology;
     exports dev.fanout.internal.upcast;
+
+    uses dev.fanout.internal.schedule.ScheduleClock;
 }

@@ -3,6 +3,7 @@ package dev.fanout.postgres.tests.opening;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.fanout.internal.schedule.ScheduleClock;
 import dev.fanout.postgres.MigrationMode;
 import dev.fanout.postgres.PostgresStore;
 import dev.fanout.postgres.tests.kit.Shop;
@@ -168,6 +169,8 @@ class PackagingTest {
             ModuleDescriptor module =
                     ModuleFinder.of(classes).findAll().iterator().next().descriptor();
             assertThat(module.exports()).map(ModuleDescriptor.Exports::source).hasSameElementsAs(module.packages());
+            // The service loader throws for a service that its caller's module does not declare.
+            assertThat(module.uses().contains(ScheduleClock.class.getName())).isEqualTo(name.equals("fanout-core"));
             List<Path> parts = Stream.of(classes, source.resolve("resources"))
                     .filter(Files::exists)
                     .toList();
