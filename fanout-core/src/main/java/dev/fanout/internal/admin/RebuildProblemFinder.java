@@ -66,8 +66,8 @@ final class RebuildProblemFinder {
                         "the rebuild of " + name + " is failing"
                                 + held.map(ProblemText::naming).orElse(""),
                         firstLine(cause),
-                        "Fix the cause; the rebuild retries by itself. To end it, run `fanout rebuild --cancel " + name
-                                + "`." + discard));
+                        "Fix the cause, or follow its advice; the rebuild retries by itself. To end it, run `fanout rebuild --cancel "
+                                + name + "`." + discard));
     }
 
     /** Returns the event that holds a rebuild, or has failed last. */

@@ -82,8 +82,8 @@ record Migrations(StoreContext storeContext, MigrationMode mode) {
         if (mode == MigrationMode.VALIDATE) {
             throw MissingPrivilegeErrors.schemaNotPrepared(
                     "schema " + schema() + " has " + applied.size() + " of the " + wanted.size()
-                            + " migrations of this release, and the mode is VALIDATE: let a DBA run the script of "
-                            + scriptFor(applied) + ", or use MigrationMode.MIGRATE",
+                            + " migrations of this release, and the mode is VALIDATE:",
+                    "let a DBA run the script of " + scriptFor(applied) + ", or use MigrationMode.MIGRATE",
                     null);
         }
         try {
@@ -95,8 +95,8 @@ record Migrations(StoreContext storeContext, MigrationMode mode) {
             if (!applied.isEmpty() && e.getCause() instanceof SQLException sql && SqlFailures.forbidden(sql)) {
                 throw MissingPrivilegeErrors.schemaNotPrepared(
                         "schema " + schema() + " needs an upgrade, which role " + serverInfo.role() + " may not run ("
-                                + SqlFailures.reason(sql) + "): start once as the schema's owner, or let a DBA run the"
-                                + " script of " + scriptFor(applied),
+                                + SqlFailures.reason(sql) + "):",
+                        "start once as the schema's owner, or let a DBA run the" + " script of " + scriptFor(applied),
                         e);
             }
             throw MissingPrivilegeErrors.toStartFailure(storeContext, serverInfo.role(), e);

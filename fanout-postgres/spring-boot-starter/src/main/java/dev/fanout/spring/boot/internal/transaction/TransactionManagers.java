@@ -60,15 +60,16 @@ public record TransactionManagers(ListableBeanFactory beans, DataSource dataSour
         if (manager instanceof AbstractPlatformTransactionManager configurable
                 && configurable.getTransactionSynchronization()
                         == AbstractPlatformTransactionManager.SYNCHRONIZATION_NEVER) {
-            throw refusal("the transaction manager has synchronization turned off. Turn it on");
+            throw refusal("the transaction manager has synchronization turned off.", "Turn it on");
         }
         if (manager instanceof DataSourceTransactionManager jdbc) {
             return new JdbcBinder(jdbc);
         }
         ConnectionBinder binder = Jpa.binder(manager);
         if (binder == null) {
-            throw refusal("the JpaTransactionManager does not use Hibernate with HibernateJpaDialect."
-                    + " Use HibernateJpaVendorAdapter");
+            throw refusal(
+                    "the JpaTransactionManager does not use Hibernate with HibernateJpaDialect.",
+                    "Use HibernateJpaVendorAdapter");
         }
         checkTenancy(manager);
         return binder;
@@ -111,8 +112,9 @@ public record TransactionManagers(ListableBeanFactory beans, DataSource dataSour
     private Object select() {
         Object preferred = defaultManager();
         if (preferred != null && isJta(preferred)) {
-            throw refusal("the default transaction manager uses JTA, which cannot adopt an open connection."
-                    + " Make a JdbcTransactionManager or JpaTransactionManager the primary one");
+            throw refusal(
+                    "the default transaction manager uses JTA, which cannot adopt an open connection.",
+                    "Make a JdbcTransactionManager or JpaTransactionManager the primary one");
         }
         if (preferred != null && managesDataSource(preferred)) {
             return preferred;
@@ -129,12 +131,15 @@ public record TransactionManagers(ListableBeanFactory beans, DataSource dataSour
             matching.values().removeIf(manager -> !routesToDataSource(target(manager)));
         }
         if (matching.isEmpty()) {
-            throw refusal("no JdbcTransactionManager or JpaTransactionManager manages fanout's DataSource (transaction"
-                    + " manager beans: " + all.keySet() + "). Define one on that DataSource bean");
+            throw refusal(
+                    "no JdbcTransactionManager or JpaTransactionManager manages fanout's DataSource (transaction"
+                            + " manager beans: " + all.keySet() + ").",
+                    "Define one on that DataSource bean");
         }
         if (matching.size() > 1) {
-            throw refusal("several transaction managers manage fanout's DataSource: " + matching.keySet()
-                    + ". Mark one as @Primary");
+            throw refusal(
+                    "several transaction managers manage fanout's DataSource: " + matching.keySet() + ".",
+                    "Mark one as @Primary");
         }
         return target(matching.firstEntry().getValue());
     }
@@ -231,9 +236,10 @@ public record TransactionManagers(ListableBeanFactory beans, DataSource dataSour
                 : JPA_PRESENT ? Jpa.dataSource(manager) : null;
     }
 
-    private StartRefusedException refusal(String causeAndRemedy) {
-        return new StartRefusedException(subject() + " cannot run in a Spring transaction, so effects would not be"
-                + " exactly-once: " + causeAndRemedy + ", or " + LEAVE_DELIVERY);
+    private StartRefusedException refusal(String cause, String remedy) {
+        return StartRefusedException.of(
+                subject() + " cannot run in a Spring transaction, so effects would not be" + " exactly-once: " + cause,
+                remedy + ", or " + LEAVE_DELIVERY);
     }
 
     /** Loaded only if JPA is on the class path. */
