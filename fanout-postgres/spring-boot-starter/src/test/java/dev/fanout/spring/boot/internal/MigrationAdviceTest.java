@@ -30,7 +30,7 @@ class MigrationAdviceTest {
         try {
             var emit = new SQLException("entity type order is carried by no stream");
             return List.of(
-                    String.valueOf(MissingPrivilegeErrors.schemaNotPrepared("no schema", null)
+                    String.valueOf(MissingPrivilegeErrors.schemaNotPrepared("no schema", "run the script", null)
                             .getMessage()),
                     String.valueOf(requireNonNull(new FanoutFailureAnalyzer().analyze(emit))
                             .getAction()));
