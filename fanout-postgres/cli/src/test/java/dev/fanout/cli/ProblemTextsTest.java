@@ -124,9 +124,11 @@ class ProblemTextsTest {
     }
 
     @Test
-    void a_blocked_switch_does_not_repeat_the_command_of_its_cause() {
+    void a_failed_switch_names_the_command_that_ends_it_once() {
         Problem blocked = RebuildProblems.switchBlocked(
-                "sales", "it is wrong. Run `fanout rebuild --cancel sales`", RebuildProblems.Blocker.FAILURE);
+                "sales",
+                "could not replace the live rows: a session locks table sale",
+                RebuildProblems.Blocker.FAILURE);
 
         assertThat(blocked.cause() + blocked.remedy()).containsOnlyOnce("--cancel");
         assertThat(RebuildProblems.isRetried(ProblemKind.withLoss(blocked, false, false)))
