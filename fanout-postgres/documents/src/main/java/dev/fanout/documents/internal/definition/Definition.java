@@ -144,16 +144,12 @@ public final class Definition {
         }
     }
 
-    /** Returns a refusal whose remedy names methods of {@code Documents}. */
-    public StartRefusedException refusedSettings(String why) {
-        return RefusalReason.DOCUMENT_SETTINGS.mark(refused(why));
-    }
-
-    /** As {@link #refusedSettings(String)}, with the Spring Boot properties that the message suggests. */
+    /** Returns a refusal whose remedy names methods of {@code Documents}, with the Spring Boot properties that it suggests. */
     public StartRefusedException refusedSettings(String why, List<String> properties) {
         return RefusalReason.DOCUMENT_SETTINGS.mark(refused(why), properties);
     }
 
+    /** Returns a refusal whose remedy names methods of {@code Documents}. */
     public StartRefusedException refusedSettings(String problem, String remedy) {
         return RefusalReason.DOCUMENT_SETTINGS.mark(refused(problem, remedy));
     }
