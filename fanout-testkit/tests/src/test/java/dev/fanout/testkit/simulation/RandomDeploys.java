@@ -172,7 +172,9 @@ public final class RandomDeploys implements LongFunction<Optional<String>> {
             // for a queue, as silent-faults.md says.
             boolean isForeign = !streams.get(event.service()).equals(streams.get(release.service()))
                     && streams.get(event.service()).matches(".*entities=\\S*" + event.type() + ".*");
-            if (isForeign && handler.is("queue")) {
+            if (isForeign
+                    && handler.is("queue")
+                    && streams.get(release.service()).contains("entities=")) {
                 return;
             }
             for (int second = 0; second < 60 && violated.isEmpty(); second++) {
