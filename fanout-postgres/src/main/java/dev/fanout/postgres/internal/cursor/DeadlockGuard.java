@@ -14,6 +14,7 @@ import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReadWriteLock;
 import java.util.concurrent.locks.ReentrantLock;
@@ -143,10 +144,15 @@ final class DeadlockGuard implements SharedTransaction, AutoCloseable {
         }
     }
 
-    /** Returns whether the handler waits for a monitor, a lock or a semaphore, which PostgreSQL cannot see. */
+    /**
+     * Returns whether the handler waits for a monitor, a lock or a semaphore, which PostgreSQL cannot see. Spring's {@code @ConcurrencyLimit}
+     * waits for a condition without a timeout, unlike a connection pool.
+     */
     private boolean waitsInJava() {
         Object blocker = LockSupport.getBlocker(handlerThread);
-        return handlerThread.getState() == Thread.State.BLOCKED
+        Thread.State state = handlerThread.getState();
+        return state == Thread.State.BLOCKED
+                || (state == Thread.State.WAITING && blocker instanceof Condition)
                 || (blocker != null
                         && Set.of(ReentrantLock.class, ReentrantReadWriteLock.class, Semaphore.class)
                                 .contains(blocker.getClass().getNestHost()));
