@@ -3,6 +3,7 @@ package dev.fanout.spring.boot;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.zaxxer.hikari.HikariDataSource;
 import dev.fanout.Fanout;
 import dev.fanout.Outcome;
 import dev.fanout.StartRefusedException;
@@ -14,6 +15,7 @@ import dev.fanout.testkit.TestDatabase;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import javax.sql.DataSource;
+import liquibase.exception.LiquibaseException;
 import liquibase.integration.spring.SpringLiquibase;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -23,6 +25,7 @@ import org.postgresql.ds.PGSimpleDataSource;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.context.FilteredClassLoader;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.util.ReflectionUtils;
 
 /**
  * Starts an application with {@code fanout.migration=liquibase}, whose own role may create nothing. Boot's Liquibase module is not
@@ -176,5 +179,30 @@ class LiquibaseMigrationTest {
                 .withBean(DataSource.class, () -> login("liquibase_shop"))
                 .withPropertyValues(
                         "fanout.migration=liquibase", "fanout.schema=events", "fanout.streams.orders.entities=order");
+    }
+
+    @Test
+    void a_bean_that_closes_its_pool_after_the_changesets_starts() {
+        HikariDataSource own = new HikariDataSource();
+        own.setDataSource(login("liquibase_owner"));
+        SpringLiquibase closing = new SpringLiquibase() {
+            @Override
+            public void afterPropertiesSet() throws LiquibaseException {
+                super.afterPropertiesSet();
+                // As Spring Boot's DataSourceClosingSpringLiquibase does
+                ReflectionUtils.invokeMethod(
+                        ReflectionUtils.findMethod(getDataSource().getClass(), "close"), getDataSource());
+            }
+        };
+        closing.setDataSource(own);
+        closing.setChangeLog("classpath:dev/fanout/spring/boot/shop-changelog.sql");
+        closing.setAnalyticsEnabled(false);
+
+        runner().withBean(SpringLiquibase.class, () -> closing)
+                .withConfiguration(AutoConfigurations.of(FanoutDocumentsAutoConfiguration.class))
+                .run(context -> {
+                    assertThat(context).hasNotFailed().hasSingleBean(Fanout.class);
+                    assertThat(own.isClosed()).isTrue();
+                });
     }
 }

@@ -15,6 +15,7 @@ import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.jdbc.datasource.DelegatingDataSource;
 
 /**
  * Migrates fanout's schema before Liquibase's changesets, which run while its bean is initialized. Grants the application's role
@@ -42,6 +43,10 @@ public record LiquibaseMigration(ConfigurableApplicationContext context) impleme
                     liquibase,
                     migration -> migration.migrate(
                             PropertyMapping.settings(properties), PropertyMapping.migratedStreams(properties)));
+            DataSource own = liquibase.getDataSource();
+            if (own instanceof AutoCloseable pool && !own.equals(DataSourceSelection.select(context))) {
+                liquibase.setDataSource(new LateClose(own, pool));
+            }
         }
         return bean;
     }
@@ -54,8 +59,44 @@ public record LiquibaseMigration(ConfigurableApplicationContext context) impleme
             if (!application.equals(liquibase.getDataSource())) {
                 run(liquibase, migration -> migration.grantTo(migration.roleOf(application)));
             }
+            if (liquibase.getDataSource() instanceof LateClose late) {
+                liquibase.setDataSource(late.release());
+            }
         }
         return bean;
+    }
+
+    /** Keeps Liquibase's pool open for the grants, although its bean closes it after the changesets. Spring Boot calls {@code close} by reflection. */
+    public static final class LateClose extends DelegatingDataSource implements AutoCloseable {
+
+        private final AutoCloseable pool;
+        private boolean closed;
+        private boolean released;
+
+        LateClose(DataSource target, AutoCloseable pool) {
+            super(target);
+            this.pool = pool;
+        }
+
+        @Override
+        public synchronized void close() {
+            closed = true;
+            try {
+                if (released) {
+                    pool.close();
+                }
+            } catch (Exception failure) {
+                throw new IllegalStateException("closing Liquibase's pool failed", failure);
+            }
+        }
+
+        synchronized DataSource release() {
+            released = true;
+            if (closed) {
+                close();
+            }
+            return obtainTargetDataSource();
+        }
     }
 
     /** Selects the only or primary bean, because the others may migrate other databases. */
