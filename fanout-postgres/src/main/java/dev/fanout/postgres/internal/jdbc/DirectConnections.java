@@ -14,6 +14,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.regex.Pattern;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.postgresql.ds.PGSimpleDataSource;
@@ -176,6 +177,18 @@ public final class DirectConnections {
     public static OptionalInt sizeOf(DataSource pool) {
         HikariDataSource hikari = unwrap(pool);
         return hikari == null ? OptionalInt.empty() : OptionalInt.of(hikari.getMaximumPoolSize());
+    }
+
+    /** Returns whether a pool gives each connection this {@code search_path}, as its schema or in its first statement. */
+    public static boolean setsSearchPath(DataSource pool, String path) {
+        HikariDataSource hikari = unwrap(pool);
+        String quotes = "[\\s'\"]";
+        String plain = path.replaceAll(quotes, "");
+        return hikari != null
+                && (plain.equals(hikari.getSchema())
+                        || Objects.toString(hikari.getConnectionInitSql(), "")
+                                .replaceAll(quotes, "")
+                                .matches("(?i)set(session)?(search_path(to|=)|schema)" + Pattern.quote(plain) + ";?"));
     }
 
     /** Returns an observer of a possibly wrapped pool, or empty if it is not HikariCP. */

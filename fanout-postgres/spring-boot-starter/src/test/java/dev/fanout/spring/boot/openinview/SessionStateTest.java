@@ -75,7 +75,11 @@ class SessionStateTest {
     static class Application {
         @Bean
         HikariDataSource dataSource() {
-            return database.pool(POOL_SIZE);
+            HikariDataSource pool = new HikariDataSource();
+            pool.setDataSource(database.dataSource());
+            pool.setMaximumPoolSize(POOL_SIZE);
+            pool.setSchema("public"); // sets the search_path of each session
+            return pool;
         }
 
         @Bean
@@ -156,7 +160,7 @@ class SessionStateTest {
     @CsvSource(delimiter = '|', textBlock = """
                     set role session_state_user                  | reset role
                     set session authorization session_state_user | reset session authorization
-                    set search_path = pg_catalog, public         | reset search_path
+                    set search_path = pg_catalog, public         | set search_path = public
                     """)
     void a_role_or_a_search_path_keeps_the_connection_until_it_is_reset(String set, String reset) throws Exception {
         Appended placed = place(set);

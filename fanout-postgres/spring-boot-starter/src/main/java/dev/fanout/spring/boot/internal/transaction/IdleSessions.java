@@ -17,6 +17,7 @@ import javax.sql.DataSource;
 import org.hibernate.engine.spi.SessionImplementor;
 import org.hibernate.resource.jdbc.internal.LogicalConnectionManagedImpl;
 import org.hibernate.resource.jdbc.spi.LogicalConnectionImplementor;
+import org.jspecify.annotations.Nullable;
 import org.postgresql.core.BaseConnection;
 import org.postgresql.core.TransactionState;
 import org.slf4j.Logger;
@@ -94,7 +95,7 @@ public final class IdleSessions implements WaitHook {
      *
      * @return false if a session keeps its connection outside a transaction
      */
-    private static boolean releaseConnections() {
+    private boolean releaseConnections() {
         // Still true in the callbacks after a commit, when Spring has yet to reset the connection's isolation level.
         if (TransactionSynchronizationManager.isActualTransactionActive()) {
             return true;
@@ -109,7 +110,7 @@ public final class IdleSessions implements WaitHook {
         return released;
     }
 
-    private static boolean release(EntityManagerHolder holder) {
+    private boolean release(EntityManagerHolder holder) {
         EntityManager manager;
         try {
             manager = holder.getEntityManager();
@@ -135,7 +136,12 @@ public final class IdleSessions implements WaitHook {
         return true;
     }
 
-    private static boolean mayHaveState(Connection connection) {
+    private boolean isPoolsOwn(@Nullable String searchPath) {
+        DataSource source = pool.get();
+        return searchPath == null || (source != null && DirectConnections.setsSearchPath(source, searchPath));
+    }
+
+    private boolean mayHaveState(Connection connection) {
         try {
             if (!connection.getMetaData().getDatabaseProductName().equals("PostgreSQL")) {
                 return false;
@@ -145,7 +151,7 @@ public final class IdleSessions implements WaitHook {
                     && connection.unwrap(BaseConnection.class).getTransactionState() == TransactionState.IDLE;
             try (PreparedStatement query = connection.prepareStatement(HAS_STATE);
                     ResultSet row = query.executeQuery()) {
-                return row.next() && row.getBoolean(1);
+                return row.next() && (row.getBoolean(1) || !isPoolsOwn(row.getString(2)));
             } finally {
                 // The request's next transaction would inherit a snapshot from before the wait.
                 if (beginsTransaction) {
