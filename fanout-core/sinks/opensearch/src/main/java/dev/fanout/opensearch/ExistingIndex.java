@@ -116,6 +116,8 @@ final class ExistingIndex extends Indexes {
             throw unusable("can lose acknowledged writes in a crash: set index.translog.durability to request");
         }
         JsonObject mapping = object(description, "mappings");
+        IndexDefinition.refuseColumnarMode(
+                target, object(description, "settings", "index").getString("mode", ""));
         Optional<String> problem = IndexDefinition.unsupportedIndex(description, keys);
         if (problem.isPresent()) {
             throw unusable("has a mapping that " + problem.get());

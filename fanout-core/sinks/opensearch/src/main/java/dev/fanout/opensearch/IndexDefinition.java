@@ -4,6 +4,7 @@ package dev.fanout.opensearch;
 import static dev.fanout.opensearch.RestApi.JSON;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import dev.fanout.OutageException;
 import jakarta.json.JsonArray;
 import jakarta.json.JsonException;
 import jakarta.json.JsonObject;
@@ -13,6 +14,7 @@ import jakarta.json.JsonValue;
 import java.io.StringReader;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -153,6 +155,16 @@ final class IndexDefinition {
                         : Optional.empty());
     }
 
+    /** Throws if a text names one of Elasticsearch's columnar index modes, which refuse the sink's own fields. */
+    static void refuseColumnarMode(String index, String text) {
+        if (text.toLowerCase(Locale.ROOT).contains("columnar")) {
+            throw new OutageException(
+                    "'" + index
+                            + "' has a columnar index mode, which the sink does not support: use an index with index.mode=standard",
+                    null);
+        }
+    }
+
     /** Returns why the sink cannot work with a mapping, and the remedy. */
     static Optional<String> unsupported(JsonObject mapping, DocumentKeys keys) {
         if (keys.isCustom() && hidesMetadata(RestApi.object(mapping, "_source"))) {
@@ -194,6 +206,7 @@ final class IndexDefinition {
 
     RestApi.Reply create(RestApi api, String index, JsonObjectBuilder aliases, JsonObject records)
             throws InterruptedException {
+        refuseColumnarMode(index, String.valueOf(settings.get("index.mode")));
         JsonObjectBuilder meta = JSON.createObjectBuilder(RestApi.object(mapping, "_meta"))
                 .addAll(JSON.createObjectBuilder(records))
                 .add(CHECKSUM, checksum)

@@ -337,8 +337,12 @@ sealed class Indexes permits ExistingIndex {
         JsonObjectBuilder aliases = JSON.createObjectBuilder().add(writeAlias(generation), JsonValue.EMPTY_JSON_OBJECT);
         others.forEach(aliases::add);
         earlyBatches.set(String.valueOf(definition.mapping().get("dynamic")).matches(".*(strict|false).*") ? 0 : 100);
-        requireAcknowledged(
-                definition.create(api, index(generation), aliases, records), "create the index " + index(generation));
+        Reply reply = definition.create(api, index(generation), aliases, records);
+        if (reply.status() == 400) { // a template may have set the mode
+            IndexDefinition.refuseColumnarMode(
+                    index(generation), reply.errorReason().replace(index(generation), ""));
+        }
+        requireAcknowledged(reply, "create the index " + index(generation));
     }
 
     /** Returns the entries of {@code _meta} for a new index. */

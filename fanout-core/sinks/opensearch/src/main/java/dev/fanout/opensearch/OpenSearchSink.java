@@ -92,7 +92,7 @@ import org.opensearch.client.opensearch.OpenSearchClient;
  *   <li>With an ingest pipeline, or a filtered or disabled {@code _source}, the audit compares the stamp's checksum,
  *       and without a pipeline also the stored fields. Any later write is {@code DIFFERENT}, unless it keeps both
  *       {@code _version} and the stamp, so the status shows the advice {@code audit_partial}.
- *   <li>Elasticsearch's synthetic or columnar {@code _source} and OpenSearch's derived one are audited like an ingest
+ *   <li>Elasticsearch's synthetic {@code _source} and OpenSearch's derived one are audited like an ingest
  *       pipeline. Shadow mode reports the values that the index has normalized.
  *   <li>Elasticsearch keeps vectors outside {@code _source} by default from 9.2, so audits and drills read them from
  *       the vector index. An audit allows for rounding: a relative error of {@code 5e-7} for {@code float}, and 0.8%

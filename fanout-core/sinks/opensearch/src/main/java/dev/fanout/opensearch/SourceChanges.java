@@ -18,11 +18,11 @@ import org.jspecify.annotations.Nullable;
  * the fields that {@code _source} keeps must also be the expected ones. The entry's revision carries this evidence.
  *
  * @param isFiltered whether the mapping filters or disables {@code _source}
- * @param isRewritten whether the index has an ingest pipeline, or a synthetic, columnar or derived {@code _source}
+ * @param isRewritten whether the index has an ingest pipeline, or a synthetic or derived {@code _source}
  */
 record SourceChanges(boolean isFiltered, boolean isRewritten) {
 
-    private static final Pattern SYNTHETIC_MODES = Pattern.compile("(?i)logsdb|time_series|\\w*columnar");
+    private static final Pattern SYNTHETIC_MODES = Pattern.compile("(?i)logsdb|time_series");
     private static final String SENT = " sent=";
     private static final String UNKNOWN = "unknown";
     private static final String PIPELINE = " pipeline";
@@ -31,7 +31,7 @@ record SourceChanges(boolean isFiltered, boolean isRewritten) {
         JsonObject settings = object(description, "settings", "index");
         return new SourceChanges(
                 !object(description, "mappings", "_source").isEmpty() || isDisabled(description),
-                mode(description).matches("(?i)synthetic|columnar_stored")
+                mode(description).equalsIgnoreCase("synthetic")
                         || object(settings, "derived_source")
                                 .getString("enabled", "")
                                 .equals("true")

@@ -184,4 +184,13 @@ class ElasticsearchFeaturesTest {
         return IndexDefinition.parse("content", entry.content()).equals(DocumentEncoder.parse(expected))
                 || store.isEquivalent(entry, expected);
     }
+
+    @Test
+    void a_columnar_mode_is_reported_as_not_supported() throws Exception {
+        OpenSearchSink sink =
+                server.sink(name).settings("{\"mode\": \"logsdb_columnar\"}").build();
+
+        assertThat(outage(sink.apply(named(PUMP, 1, "one"))))
+                .contains("columnar index mode, which the sink does not support");
+    }
 }

@@ -19,10 +19,6 @@ class SourceChangesTest {
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
             {"derived_source": {"enabled": "true"}}                                         | true
-            {"mode": "columnar"}                                                            | true
-            {"mode": "logsdb_columnar"}                                                     | true
-            {"mode": "columnar", "mapping": {"source": {"mode": "COLUMNAR_STORED"}}}        | true
-            {"mode": "logsdb_columnar", "mapping": {"source": {"mode": "columnar_stored"}}} | true
             {"mode": "logsdb"}                                                              | true
             {"mode": "logsdb", "mapping": {"source": {"mode": "STORED"}}}                   | false
             {"derived_source": {"enabled": "false", "translog": {"enabled": "true"}}}       | false
