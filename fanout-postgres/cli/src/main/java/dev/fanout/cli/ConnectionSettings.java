@@ -281,6 +281,10 @@ final class ConnectionSettings {
         // Server-side prepared statements fail behind a transaction pooler.
         putIfAbsent("prepareThreshold", "0");
         putIfAbsent("targetServerType", addresses.contains(",") ? "primary" : null);
+        // The driver's hosts share one timeout, so in a fixed order a silent first host would hide the others.
+        putIfAbsent(
+                "loadBalanceHosts",
+                addresses.contains(",") && "primary".equals(settings.get("targetServerType")) ? "true" : null);
         settings.computeIfPresent("targetServerType", (name, type) -> SERVER_TYPES.getOrDefault(type, type));
 
         StringJoiner url = new StringJoiner(

@@ -90,7 +90,7 @@ final class Session implements AutoCloseable {
         }
         // The engine would wait for an unreachable database. A command fails at once.
         try {
-            resolved.getConnection().close();
+            logIn(resolved);
         } catch (SQLException e) {
             String reason = e.getCause() instanceof UnknownHostException ? "unknown host" : firstSentence(e);
             throw new CommandFailure(
@@ -98,6 +98,30 @@ final class Session implements AutoCloseable {
         }
         source = resolved;
         return resolved;
+    }
+
+    /**
+     * Tries each host alone after a failure, because the driver may have spent its timeout on a silent one. It then remembers
+     * which hosts answer.
+     */
+    private void logIn(PGSimpleDataSource all) throws SQLException {
+        try {
+            all.getConnection().close();
+        } catch (SQLException failure) {
+            String[] hosts = all.getServerNames();
+            for (int i = 0; hosts.length > 1 && i < hosts.length && "08001".equals(failure.getSQLState()); i++) {
+                PGSimpleDataSource one = ConnectionSettings.resolve(options.url, environment());
+                one.setServerNames(new String[] {hosts[i]});
+                one.setPortNumbers(new int[] {all.getPortNumbers()[i]});
+                try {
+                    one.getConnection().close();
+                    return;
+                } catch (SQLException alsoThis) {
+                    failure.addSuppressed(alsoThis);
+                }
+            }
+            throw failure;
+        }
     }
 
     private static String firstSentence(SQLException e) {

@@ -41,6 +41,7 @@ class ConnectionSettingsTest {
         assertThat(source.getServerNames()).containsExactly("one.invalid", "two.invalid");
         assertThat(source.getPortNumbers()).containsExactly(5432, 6);
         assertThat(source.getTargetServerType()).isEqualTo("primary");
+        assertThat(source.getLoadBalanceHosts()).isTrue();
         assertThat(source.getPassword()).isEqualTo("a b");
         assertThat(source.getSsl()).isTrue();
         assertThat(source.getSocketTimeout()).isEqualTo(7);

@@ -22,7 +22,7 @@ record ConnectionChecks(Database database, Server server, Limits limits) {
             report.add(
                     Severity.ERROR,
                     "The server is a standby, and fanout needs the primary.",
-                    "Connect to the primary. If the JDBC URL names several hosts, add targetServerType=primary.");
+                    "Connect to the primary. If the JDBC URL names several hosts, add targetServerType=primary&loadBalanceHosts=true.");
             return;
         }
         if (server.readOnly()) {

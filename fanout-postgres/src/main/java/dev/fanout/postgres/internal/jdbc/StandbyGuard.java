@@ -14,7 +14,7 @@ import org.postgresql.PGConnection;
 public final class StandbyGuard {
 
     public static final String REFUSED = "the server is a standby (in recovery), and a store needs the primary:"
-            + " connect there, with targetServerType=primary where the URL names several hosts";
+            + " connect there, with targetServerType=primary&loadBalanceHosts=true where the URL names several hosts";
 
     private static final Duration VALIDATION_TIMEOUT = Duration.ofSeconds(5);
 
