@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.problem;
 
+import dev.fanout.EntityRef;
 import dev.fanout.Status.Problem;
 import dev.fanout.internal.store.Layout.Attachment;
 import dev.fanout.internal.store.Layout.Rebuilding;
@@ -48,6 +49,12 @@ public final class RebuildProblems {
                 "the rebuild of " + child + " is failing, and delivery has stopped",
                 cause,
                 "Fix the cause, or deploy a corrected reset(); the rebuild retries by itself. Events that were parked are no longer listed, and it delivers them from the history.");
+    }
+
+    /** Returns the cause of a switch that waits for an event which other tenants have passed. */
+    public static String heldEvent(EntityRef entity, long version) {
+        return "not switching: " + entity + " version " + version
+                + " keeps failing, and the new generation lacks the other tenants' later events until it succeeds";
     }
 
     /** Returns whether an operator can force a switch that is blocked for this cause. */

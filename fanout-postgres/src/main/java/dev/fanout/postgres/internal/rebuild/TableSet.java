@@ -10,6 +10,7 @@ import java.sql.Statement;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -24,7 +25,7 @@ import java.util.stream.IntStream;
 record TableSet(String schema, List<Table> tables) {
 
     /** A row of {@code describe.sql}. */
-    record Table(String live, String bare, String columns, String digest, String sameKey) {}
+    record Table(String live, String bare, String columns, String digest, String sameKey, boolean hasNaturalKey) {}
 
     /** The number of rows of each table, and of each copy. */
     record Counts(List<Long> live, List<Long> copies) {}
@@ -41,7 +42,8 @@ record TableSet(String schema, List<Table> tables) {
                                     row.getString(2),
                                     row.getString(3),
                                     row.getString(4),
-                                    row.getString(5))));
+                                    row.getString(5),
+                                    row.getBoolean(6))));
         }
     }
 
@@ -64,6 +66,20 @@ record TableSet(String schema, List<Table> tables) {
                 table ->
                         "pg_catalog.age(live.xmin) not between -1000000 and %d or exists (select from %s copy where %s)"
                                 .formatted(maxAge, copy(table), table.sameKey()));
+    }
+
+    /**
+     * Counts the live rows whose key the copy lacks, except the rows that {@link #countExceptNewRows} omits. It is 0 if the copy
+     * shares no key with its table, as when the handler generates them.
+     */
+    List<Long> countMissingKeys(Connection connection, Optional<Integer> maxAge) throws SQLException {
+        String isOld = maxAge.map(age -> "pg_catalog.age(live.xmin) not between -1000000 and " + age)
+                .orElse("true");
+        String counts = join(table ->
+                table.hasNaturalKey() ? """
+                        (select count(*) from %1$s live where %4$s and not exists (select from %2$s copy where %3$s)
+                            and exists (select from %1$s live join %2$s copy on %3$s))""".formatted(table.live(), copy(table), table.sameKey(), isOld) : "0::bigint");
+        return numbers(connection, "select array[" + counts + "]");
     }
 
     private Counts count(Connection connection, Function<Table, String> liveRows) throws SQLException {

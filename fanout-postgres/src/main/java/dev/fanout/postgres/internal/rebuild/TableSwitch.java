@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /** Locks a handler's tables and replaces their rows, in one attempt to switch. Not thread-safe. */
 final class TableSwitch {
@@ -140,7 +141,22 @@ final class TableSwitch {
         } else if (state.lacksRows() || mayLoseRows()) {
             refuseLoss(set.count(connection));
         }
+        if (!state.acceptsFewerRows()) {
+            refuseMissingKeys(oldestAhead.stream().findFirst());
+        }
         deleted = set.deleteLiveRows(connection);
+    }
+
+    /** Rows that only the copy has can make up for lost ones in a count. */
+    private void refuseMissingKeys(Optional<Integer> oldestAhead) throws SQLException {
+        List<Long> missing = set.countMissingKeys(connection, oldestAhead);
+        Optional<String> loss = cause(IntStream.range(0, missing.size())
+                .filter(at -> missing.get(at) > 0)
+                .mapToObj(at -> state.tables().get(at) + " has " + missing.get(at)
+                        + " live rows whose primary key its copy lacks"));
+        if (loss.isPresent()) {
+            throw new Abandoned(Abandoned.Reason.LOSES_ROWS, loss.get());
+        }
     }
 
     /** Keeps the copies from changing until the transaction ends, and inserts their rows. */
@@ -169,10 +185,13 @@ final class TableSwitch {
 
     /** Returns the cause of a blocked switch if these counts show that it would lose rows. */
     Optional<String> loss(List<Rebuild.Table> counts) {
-        String small = counts.stream()
+        return cause(counts.stream()
                 .filter(table -> !state.acceptsFewerRows() && table.copyRows() < table.liveRows())
-                .map(Rebuild.Table::toString)
-                .collect(Collectors.joining("; "));
+                .map(Rebuild.Table::toString));
+    }
+
+    private static Optional<String> cause(Stream<String> tables) {
+        String small = tables.collect(Collectors.joining("; "));
         return small.isEmpty()
                 ? Optional.empty()
                 : Optional.of(

@@ -21,6 +21,7 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -338,5 +339,26 @@ class TablesRolesTest {
         shop.startRebuild();
 
         shop.awaitCause("permission denied for table sale");
+    }
+
+    @Test
+    void a_grant_that_is_revoked_during_the_backfill_leaves_the_copy_too() throws SQLException {
+        execute("grant @owner to @app; grant usage on schema public to @clerk; grant select on sale to @clerk");
+        Shop shop = start("@one");
+        shop.sell(2);
+        CompletableFuture<Void> revoked = new CompletableFuture<>();
+        shop.model.onReplay(revoked::join);
+        try {
+            shop.startRebuild();
+            String copies =
+                    eventually().until(shop::copies, all -> !all.isEmpty()).getFirst();
+            assertThat(rows("@clerk", "table " + copies + ".sale")).isZero();
+
+            execute("revoke select on sale from @clerk");
+
+            eventually().until(() -> rows("@clerk", "table " + copies + ".sale") == DENIED);
+        } finally {
+            revoked.complete(null);
+        }
     }
 }
