@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout;
 
+import dev.fanout.internal.bridge.TenantSource;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -38,6 +39,7 @@ public final class Append {
     private final Optional<String> key;
     private final Set<String> streams;
     private final boolean historyOnly;
+    private final TenantSource tenantSource;
 
     /**
      * A JSON document, given either as text or as an object to encode.
@@ -82,10 +84,12 @@ public final class Append {
         this.key = draft.key;
         this.streams = Set.copyOf(draft.streams);
         this.historyOnly = draft.historyOnly;
+        this.tenantSource = draft.tenantSource;
     }
 
     /**
-     * Creates an append to an entity of the default tenant.
+     * Creates an append to an entity of the default tenant. The engine refuses it while another tenant is {@linkplain
+     * DeliveryContext#currentTenant current}, unless the type's {@code @FanoutEvent} classes have {@code tenant = "'default'"}.
      *
      * @param type the entity's type
      * @param id the entity's id
@@ -93,7 +97,7 @@ public final class Append {
      * @throws IllegalArgumentException if a name is invalid
      */
     public static Append to(String type, String id) {
-        return to(EntityRef.of(type, id));
+        return to(EntityRef.of(type, id)).with(TenantSource.OMITTED);
     }
 
     /**
@@ -399,6 +403,14 @@ public final class Append {
         return historyOnly;
     }
 
+    TenantSource tenantSource() {
+        return tenantSource;
+    }
+
+    Append with(TenantSource source) {
+        return with(draft -> draft.tenantSource = source);
+    }
+
     private Append withState(Content content) {
         return with(draft -> draft.state = Optional.of(content));
     }
@@ -425,6 +437,7 @@ public final class Append {
         private Optional<String> key = Optional.empty();
         private final Set<String> streams = new LinkedHashSet<>();
         private boolean historyOnly;
+        private TenantSource tenantSource = TenantSource.NAMED;
 
         Draft(EntityRef entity) {
             this.entity = entity;
@@ -440,6 +453,7 @@ public final class Append {
             key = from.key;
             streams.addAll(from.streams);
             historyOnly = from.historyOnly;
+            tenantSource = from.tenantSource;
         }
     }
 }

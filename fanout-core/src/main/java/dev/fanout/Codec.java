@@ -143,6 +143,7 @@ public interface Codec {
      *       the class has no computed getter. With Jackson 3, this includes a field with a getter such as {@code geteMail()};
      *       if that field may be a cache or a collaborator, the codec only warns.
      *   <li>A field of a sealed type without {@code @JsonTypeInfo} has a value, and Jackson cannot decode the class.
+     *       If that type is not abstract, the value is of a subclass, and some subclass adds a property.
      * </ul>
      *
      * <p>They do not check private fields without a setter, parameter or accessor, such as caches; fields of an abstract
@@ -152,7 +153,8 @@ public interface Codec {
      * <p>An object whose JSON is complete is accepted even if its class reads it back incompletely, such as a {@code Dog}
      * in a property of the concrete class {@code Animal}. Correct the class and rebuild. The first value of a property whose
      * abstract type is not sealed and needs {@code @JsonTypeInfo} logs a warning. So does, once per enum, a constant that would arrive as
-     * another or as null. It is refused only if {@code toString()} gives it the JSON of that other constant.
+     * another or as null. It is refused only if {@code toString()} gives it the JSON of that other constant. If only its name would
+     * arrive unchanged, the label is written, and decoding a class that holds the enum throws.
      *
      * @param value the object; may be null, which is the JSON value {@code null}
      * @return one JSON document

@@ -37,10 +37,11 @@ public interface DeliveryContext {
     /**
      * Returns the tenant of the calling thread, including one that {@link #open} has set. Implementing this method is optional.
      * If you do, it gives the tenant of each published or scheduled {@code @FanoutEvent} that has no {@code tenant}, and of
-     * {@link Fanout#cancel(Object, String) cancel(key)}. An {@link Append} always keeps the tenant of its {@link EntityRef}.
+     * {@link Fanout#cancel(Object, String) cancel(key)}. An {@link Append} keeps the tenant of its {@link EntityRef}, and one of
+     * {@link Append#to(String, String)} is refused while another tenant than the default one is current.
      *
      * <p>First give {@code tenant = "'default'"} to the classes of shared data, and of entity types that are already stored in
-     * the default tenant. Otherwise their next events belong to other entities.
+     * the default tenant. Otherwise the next publication for such an entity throws.
      *
      * <p>fanout also calls this method at the start, and ignores that result or exception.
      *

@@ -264,9 +264,7 @@ public final class Fanout<T> implements AutoCloseable {
     }
 
     private List<Appended> write(T tx, AppendPlan plan) {
-        List<Appended> appended = plan.appended(engine.store().appends().append(tx, plan.appends()));
-        engine.appended(false);
-        return appended;
+        return plan.appended(new EngineInternals<>(engine).write(tx, plan.appends(), plan::isFromContext));
     }
 
     /**
@@ -664,7 +662,7 @@ public final class Fanout<T> implements AutoCloseable {
                 child.name(),
                 child.hasTypedReset(),
                 () -> fanout.get().engine.store().platform().nanoTime());
-        return child.reportingTo(erasure -> erasures.report(fanout.get(), erasure));
+        return child.reportingTo(erasure -> erasures.report(fanout.get(), erasure, child::handles));
     }
 
     /** Decodes a typed handler's payload. A failure here is not the handler's own. */
@@ -769,7 +767,8 @@ public final class Fanout<T> implements AutoCloseable {
      * in its place. A rebuild replays a tombstone too, or nothing to a child that takes none and has not received the entity.
      * A deletion that was parked is tried once more before it is replaced, and a queue replaces it from the item's second
      * delivery on. A subscriber that had buffered it gets a tombstone or a gap. A filter function that throws for a kept
-     * deletion or a tombstone rejects it.
+     * deletion or a tombstone rejects it. Any other deletion with a payload becomes a tombstone that has its type in the header
+     * {@code local-fanout-deletion}. Outside a rebuild, it fails in a child that takes that type and cannot receive the tombstone.
      *
      * <p>Commits in its own transactions, and waits for the entity's lock as an append does. This process need not
      * declare or run anything. Other processes drop their cached events within seconds; a running delivery or an already claimed

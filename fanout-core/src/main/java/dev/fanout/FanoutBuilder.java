@@ -5,6 +5,7 @@ import dev.fanout.internal.admin.DefaultRebuilds;
 import dev.fanout.internal.admin.EngineInternals;
 import dev.fanout.internal.bridge.EngineAccess;
 import dev.fanout.internal.bridge.FilterSet;
+import dev.fanout.internal.bridge.TenantSource;
 import dev.fanout.internal.engine.EngineBuilder;
 import dev.fanout.internal.store.Storage;
 import java.util.Objects;
@@ -44,6 +45,16 @@ public final class FanoutBuilder<T> {
             @Override
             public <H> ChildSpec<H> moved(ChildSpec<H> child, String stream) {
                 return child.movedTo(stream);
+            }
+
+            @Override
+            public TenantSource tenantSource(Append append) {
+                return append.tenantSource();
+            }
+
+            @Override
+            public Append with(Append append, TenantSource source) {
+                return append.with(source);
             }
 
             @Override

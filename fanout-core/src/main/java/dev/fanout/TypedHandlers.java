@@ -30,7 +30,7 @@ record TypedHandlers<T>(List<Route<?, T>> routes, @Nullable TransactionalReset<T
                 Stream.concat(routes.stream(), Stream.of(route)).toList(), reset, skipped);
     }
 
-    private List<String> types() {
+    List<String> types() {
         return routes.stream().map(route -> route.type().name()).toList();
     }
 

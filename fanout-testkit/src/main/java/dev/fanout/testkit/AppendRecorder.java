@@ -21,6 +21,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Function;
 
 /**
@@ -128,6 +129,11 @@ public final class AppendRecorder<T> extends Store<T> {
 
         @Override
         public void countIgnored(T tx, Layout.Attachment attachment, int appends) {}
+
+        @Override
+        public Map<String, Set<String>> inDefaultTenant(T tx, List<EntityRef> entities) {
+            return committed(own -> Storage.of(store).appends().inDefaultTenant(own, entities));
+        }
 
         @Override
         public Optional<Entity> find(T tx, EntityRef entity) {

@@ -14,7 +14,7 @@ import dev.fanout.internal.store.Layout.Attachment;
 import dev.fanout.internal.store.Platform;
 import dev.fanout.internal.store.Queues;
 import dev.fanout.internal.store.Storage;
-import dev.fanout.internal.topology.StrictOrderValidator;
+import dev.fanout.internal.topology.EntityOrder;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -78,13 +78,15 @@ public final class DefaultRepartition implements Repartition {
                     || engine.services()
                             .childRegistry()
                             .find(child.declared())
-                            .map(StrictOrderValidator::optionOf)
+                            .filter(spec -> EntityOrder.needsOnePartition(
+                                    spec, engine.engineConfig().handlers(), layout))
                             .isPresent();
             if (keepsOrder && layout.receivesFrom(child, stream)) {
                 throw new IllegalStateException("stream '" + stream.name() + "' cannot be repartitioned: child '"
-                        + child.declared() + "' declares joins(true) or strictOrder(), and several partitions keep no"
-                        + " order across entities. The child has to run once without that option first: deploy it so, or"
-                        + " detach it");
+                        + child.declared()
+                        + "' joins entity types, or declares joins(true) or strictOrder(), and several partitions keep no"
+                        + " order across entities. If it needs none, first deploy it with joins(false) (in Spring, joins = \"false\") and"
+                        + " without strictOrder(). Or detach it");
             }
         }
     }

@@ -218,7 +218,8 @@ final class DeliveryTracer {
     private Filter filter(Attachment child) {
         return filters.computeIfAbsent(
                 child.declared(),
-                name -> DeclaredFilter.parse(store.filterHistories().currentFilter(name))
+                name -> DeclaredFilter.parse(
+                                store.filterHistories().currentFilter(name).filter())
                         .declarative());
     }
 

@@ -30,6 +30,7 @@ public record TimerScheduler<T>(Engine<T> engine) {
         if (isIgnored(tx)) {
             return;
         }
+        engine.engineConfig().tenantGuard().checkScheduled(tx, append);
         EntityAppend encoded = TimerRouter.withRoutes(planner.get().appends().getFirst(), List.of());
         // Rounds up to the database's precision, so that the timer is never early.
         Instant rounded = dueAt.plusNanos(999).truncatedTo(ChronoUnit.MICROS);

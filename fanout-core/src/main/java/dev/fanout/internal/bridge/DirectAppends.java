@@ -74,8 +74,9 @@ public interface DirectAppends<T> {
      * @param append the encoded append
      * @param bytes its size, as {@link Settings#batchBytes()} counts it
      * @param streams the names of the streams that it goes to
+     * @param isFromContext whether it has its tenant from the thread's context
      */
-    record Prepared(Appends.EntityAppend append, long bytes, Set<String> streams) {}
+    record Prepared(Appends.EntityAppend append, long bytes, Set<String> streams, boolean isFromContext) {}
 
     /** Schedules an append for the stored streams of its entity type, which this process need not declare. */
     void scheduleUndeclared(T tx, String key, Instant dueAt, Append append);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.bridge;
 
+import dev.fanout.Append;
 import dev.fanout.ChildSpec;
 import dev.fanout.Children;
 import dev.fanout.DeliveryContext;
@@ -22,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -54,6 +56,10 @@ public final class EngineAccess {
 
         /** Implements {@link EngineAccess#moved}. */
         <T> ChildSpec<T> moved(ChildSpec<T> child, String stream);
+
+        TenantSource tenantSource(Append append);
+
+        Append with(Append append, TenantSource source);
 
         /** Returns the payload {@code null} with the codec of another. */
         Payload nullPayload(Payload other);
@@ -127,6 +133,15 @@ public final class EngineAccess {
         /** Adds a step that runs when the engine is built, before the declarations are validated. */
         void beforeBuild(Completion completion);
 
+        /** Names the entity types that belong to the default tenant, whichever tenant is current. */
+        void sharedEntities(Set<String> entityTypes);
+
+        /** Tells which payload classes the application publishes. The engine asks only if it suspects a renamed property. */
+        void publishes(Predicate<Class<?>> payloads);
+
+        /** Adds a queue or a schedule that is not among the {@link #handlers}, so that no other service takes its name. */
+        void named(String application, HandlerDeclarations.Handler handler);
+
         /** Sets the application's handlers. */
         void handlers(HandlerDeclarations handlers);
     }
@@ -190,6 +205,16 @@ public final class EngineAccess {
     /** Returns an empty set of filters. Its class shares the package-private JSON reader of {@code Filter}. */
     public static <V> FilterSet<V> newFilterSet() {
         return Objects.requireNonNull(bridge).newFilterSet();
+    }
+
+    public static TenantSource tenantSource(Append append) {
+        return Objects.requireNonNull(bridge).tenantSource(append);
+    }
+
+    /** Marks an append whose tenant comes from the thread's context. Without an engine, nothing reads the mark. */
+    public static Append withContextTenant(Append append) {
+        Bridge installed = bridge;
+        return installed == null ? append : installed.with(append, TenantSource.CONTEXT);
     }
 
     /** Returns the tombstone that a kept deletion would otherwise have become. */

@@ -5,6 +5,7 @@ import dev.fanout.internal.store.Layout;
 import java.util.List;
 import java.util.Set;
 import java.util.function.BiFunction;
+import java.util.stream.Stream;
 
 /**
  * What the engine needs to know of an application whose streams a framework selects.
@@ -27,13 +28,28 @@ public record HandlerDeclarations(
     public static final HandlerDeclarations NONE =
             new HandlerDeclarations("", List.of(), Set.of(), (type, layout) -> List.of(), false, false);
 
+    /** Adds handlers whose streams need no plan. */
+    public HandlerDeclarations with(String name, List<Handler> more) {
+        List<Handler> all = Stream.concat(handlers.stream(), more.stream()).toList();
+        return new HandlerDeclarations(name, all, followedTypes, routes, addsRoute, guessed);
+    }
+
     /**
-     * A child that was declared as a handler.
+     * A child that was declared as a handler, or a schedule, whose name is {@code <queue>/<schedule>}.
      *
      * @param classes the sorted names of the classes that implement it
      * @param entityTypes the types whose events it expects from every publisher; empty if it names its stream
      */
     public record Handler(String name, List<String> classes, Set<String> entityTypes) {
+
+        /** Returns the handler's own name, or the queue of a schedule. */
+        public String child() {
+            return name.split("/", 2)[0];
+        }
+
+        public boolean isSchedule() {
+            return name.contains("/");
+        }
 
         /** Identifies the classes. Its fingerprint is a stored format. */
         public String code() {

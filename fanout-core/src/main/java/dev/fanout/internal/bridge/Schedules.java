@@ -2,6 +2,7 @@
 package dev.fanout.internal.bridge;
 
 import dev.fanout.Append;
+import dev.fanout.EntityRef;
 import dev.fanout.Event;
 import java.time.Instant;
 
@@ -24,7 +25,7 @@ public final class Schedules {
 
     /** Returns the append of an event. The name MUST be valid for a child, so that it needs no escaping. */
     public static Append event(String name, String type, Instant dueAt) {
-        return Append.to(ENTITY, name)
+        return Append.to(EntityRef.of(ENTITY, name))
                 .eventJson(type, "{\"name\":\"" + name + "\"}")
                 .header("due-at", dueAt.toString());
     }

@@ -77,7 +77,7 @@ public final class FilterRollout {
     /** Since when no node has had an outgoing filter. */
     private final Map<Absent, Long> absentSince = new ConcurrentHashMap<>();
 
-    private final Map<String, String> originNotes = new ConcurrentHashMap<>();
+    private final Map<String, Set<String>> originNotes = new ConcurrentHashMap<>();
 
     private volatile Map<String, String> taken = Map.of();
     private volatile Layout layout = new Layout(List.of(), List.of());
@@ -112,9 +112,9 @@ public final class FilterRollout {
         return alive;
     }
 
-    /** Sets the {@link HandlerLineage} note to store at the start. */
+    /** Adds a {@link HandlerLineage} note to store at the start. */
     void origin(String child, String note) {
-        originNotes.put(child, note);
+        originNotes.computeIfAbsent(child, _ -> new HashSet<>()).add(note);
     }
 
     /** Returns, by child, the other application that used the child's name first, whether or not it is running. */
@@ -127,7 +127,7 @@ public final class FilterRollout {
         waitingSince.clear();
         absentSince.clear();
         reviewed = Set.of();
-        originNotes.forEach((child, note) -> histories.updateFilterHistory(child, Set.of(note), Set.of(), "", ""));
+        originNotes.forEach((child, notes) -> histories.updateFilterHistory(child, notes, Set.of(), "", ""));
         for (Rollout rollout : read(children.all())) {
             if (!rollout.hasNote(Notes.RAN, rollout.own)) {
                 rollout.noteFirstRun();

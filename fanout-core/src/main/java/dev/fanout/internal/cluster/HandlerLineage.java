@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.cluster;
 
+import dev.fanout.internal.bridge.HandlerDeclarations.Handler;
 import dev.fanout.internal.store.AttachmentKeys.Notes;
 import dev.fanout.internal.topology.DeclaredFilter;
 import dev.fanout.internal.topology.Filters;
@@ -20,10 +21,7 @@ final class HandlerLineage {
     private final Set<String> related = new HashSet<>();
 
     HandlerLineage(DeclaredFilter own, Set<String> notes) {
-        releases = notes.stream()
-                .filter(note -> note.startsWith(Notes.ORIGIN))
-                .map(note -> List.of(note.substring(Notes.ORIGIN.length()).split(" ", 3)))
-                .toList();
+        releases = releases(notes);
         releases.forEach(known::addAll);
         related.add(own.fingerprint());
         for (boolean grew = true; grew; ) {
@@ -34,9 +32,25 @@ final class HandlerLineage {
         }
     }
 
-    /** The note is a stored format. */
-    static String note(DeclaredFilter filter, String code, String application) {
-        return Notes.ORIGIN + filter.fingerprint() + " " + Filters.fingerprint(code) + " " + application;
+    private static List<List<String>> releases(Set<String> notes) {
+        return notes.stream()
+                .filter(note -> note.startsWith(Notes.ORIGIN))
+                .map(note -> List.of(note.substring(Notes.ORIGIN.length()).split(" ", 3)))
+                .toList();
+    }
+
+    /** Returns the named applications that have run a handler or a schedule. */
+    static List<String> applications(Handler handler, Set<String> notes) {
+        return releases(notes).stream()
+                .filter(release -> !handler.isSchedule() || release.get(0).equals(handler.name()))
+                .map(release -> release.get(2))
+                .toList();
+    }
+
+    /** The note is a stored format. All schedules share one queue, so each has its name in place of the filter. */
+    static String note(Handler handler, DeclaredFilter filter, String application) {
+        return Notes.ORIGIN + (handler.isSchedule() ? handler.name() : filter.fingerprint()) + " "
+                + Filters.fingerprint(handler.code()) + " " + application;
     }
 
     /** Returns the name of an application that has declared a filter of known origin. */

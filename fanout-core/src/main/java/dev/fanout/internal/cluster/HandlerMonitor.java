@@ -2,6 +2,7 @@
 package dev.fanout.internal.cluster;
 
 import dev.fanout.ChildSpec;
+import dev.fanout.StartRefusedException;
 import dev.fanout.Status.Problem;
 import dev.fanout.internal.append.OutdatedRoutes;
 import dev.fanout.internal.bridge.HandlerDeclarations.Handler;
@@ -15,15 +16,18 @@ import dev.fanout.internal.topology.DeclaredFilter;
 import dev.fanout.internal.topology.EngineConfig;
 import dev.fanout.internal.topology.Filters;
 import dev.fanout.internal.topology.HandlerOrigin;
+import dev.fanout.internal.topology.LiveNodes;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /**
@@ -37,6 +41,7 @@ public final class HandlerMonitor {
     private final Duration leaseLength;
     private final Duration validity;
     private final UnroutedEventMonitor unrouted;
+    private final List<Handler> handlers;
     private final Map<String, HandlerOrigin> origins = new TreeMap<>();
     private final Map<String, Long> unattachedSince = new HashMap<>();
     private List<Problem> reported = List.of();
@@ -47,9 +52,10 @@ public final class HandlerMonitor {
         this.leaseLength = config.settings().leaseLength();
         this.validity = leaseLength.plus(config.settings().reconcileInterval());
         this.unrouted = new UnroutedEventMonitor(store, routes);
-        for (Handler handler : config.handlers().handlers()) {
+        this.handlers = config.handlers().handlers();
+        for (Handler handler : handlers) {
             ChildSpec<?> child = config.children().stream()
-                    .filter(one -> one.name().equals(handler.name()))
+                    .filter(one -> one.name().equals(handler.child()))
                     .findAny()
                     .orElseThrow();
             DeclaredFilter filter = DeclaredFilter.of(child);
@@ -62,9 +68,8 @@ public final class HandlerMonitor {
                             handler.classes().stream().map(Filters::fingerprint).collect(Collectors.toSet())));
             if (!config.handlers().application().isEmpty()) {
                 filters.origin(
-                        handler.name(),
-                        HandlerLineage.note(
-                                filter, handler.code(), config.handlers().application()));
+                        handler.child(),
+                        HandlerLineage.note(handler, filter, config.handlers().application()));
             }
             unrouted.watch(handler, filter.declarative().types());
         }
@@ -73,6 +78,44 @@ public final class HandlerMonitor {
     /** Returns the origins to advertise, by handler. */
     public Map<String, HandlerOrigin> origins() {
         return Map.copyOf(origins);
+    }
+
+    /**
+     * Refuses a name that this application has never run, and that another one runs with other classes. MUST precede the
+     * declaration, whose filter the other application's nodes would await.
+     *
+     * @param opened opens the store without declaring anything
+     */
+    public void checkNames(Supplier<Layout> stored, Runnable opened) {
+        Map<String, Set<String>> notes = new HashMap<>();
+        for (Handler handler : handlers) {
+            HandlerOrigin own = Objects.requireNonNull(origins.get(handler.name()));
+            if (own.application().isEmpty()
+                    || stored.get().attachment(handler.child()).isEmpty()) {
+                continue;
+            }
+            List<String> earlier = HandlerLineage.applications(
+                    handler,
+                    notes.computeIfAbsent(
+                            handler.child(),
+                            child ->
+                                    store.filterHistories().currentFilter(child).notes()));
+            if (!earlier.isEmpty() && !earlier.contains(own.application())) {
+                opened.run();
+                LiveNodes.find(
+                                store,
+                                node -> Announcements.origins(node, handler.name())
+                                        .anyMatch(own::isUnrelated))
+                        .flatMap(node ->
+                                Announcements.origins(node, handler.name()).findAny())
+                        .ifPresent(other -> {
+                            throw StartRefusedException.of(
+                                    "the application '%s' is running with the name '%s', and with other classes than %s, so the two would split its work. Nothing was changed."
+                                            .formatted(other.application(), handler.name(), handler.classes()),
+                                    "Choose another name here, without renamedFrom. If this application replaces that one, stop that one first");
+                        });
+            }
+        }
     }
 
     /** Notes that the handlers expect every event from now on. */
@@ -91,6 +134,9 @@ public final class HandlerMonitor {
         origins.forEach((name, own) -> {
             if (advertised(name, alive).stream().anyMatch(own::isOtherService)) {
                 shared.add(name);
+            }
+            if (name.contains("/")) {
+                return; // a schedule has no attachment of its own
             }
             Optional<List<HandlerOrigin>> successors =
                     survey.layout().renamedFrom(name).map(renamed -> advertised(renamed.child(), alive));
@@ -133,11 +179,15 @@ public final class HandlerMonitor {
                 .map(HandlerOrigin::application)
                 .filter(application -> !application.isEmpty())
                 .collect(Collectors.toCollection(TreeSet::new));
+        boolean isSchedule = name.contains("/");
+        String kind = isSchedule ? "schedule" : "handler";
+        String shown = name.substring(name.indexOf('/') + 1);
         return ProblemKind.NAME_CONFLICT.problem(
                 name,
-                "running processes" + (applications.isEmpty() ? "" : " of " + applications)
-                        + " declare different handlers named '" + name + "'",
-                "If they are two services, rename the handler '" + name + "' in the later one, without renamedFrom."
+                "running processes" + (applications.isEmpty() ? "" : " of " + applications) + " declare different "
+                        + kind + "s named '" + shown + "'",
+                "If they are two services, rename the " + kind + " '" + shown + "' in the later one"
+                        + (isSchedule ? "." : ", without renamedFrom.")
                         + " If they are two releases, finish the rollout."
                         + (applications.isEmpty() && origins.containsKey(name) ? " Set spring.application.name." : ""));
     }

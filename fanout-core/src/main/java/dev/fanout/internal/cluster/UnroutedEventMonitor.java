@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.cluster;
 
+import dev.fanout.Filter;
 import dev.fanout.internal.append.OutdatedRoutes;
 import dev.fanout.internal.bridge.HandlerDeclarations.Handler;
 import dev.fanout.internal.problem.ProblemKind;
@@ -19,6 +20,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Collectors;
 
 /**
  * Reports events that a handler takes, but that were appended only to other streams. It checks the log, because a process that only
@@ -31,6 +33,8 @@ final class UnroutedEventMonitor {
 
     /** The records to check per partition and survey. */
     private static final int BATCH_SIZE = 5_000;
+
+    private static final int MAX_INSTANCES = 20;
 
     private final Storage<?> store;
     private final Map<Handler, Set<String>> eventTypes = new LinkedHashMap<>();
@@ -79,13 +83,21 @@ final class UnroutedEventMonitor {
                 && layout.stream(partition.stream())
                         .filter(other -> other.entityTypes().contains(type))
                         .isPresent()
-                && store.log().hasUnroutedEntities(partition, from, to, Set.of(type), own.no(), since)
+                && store.log().hasUnrouted(partition, from, to, Set.of(type), true, own.no(), since)
                 && !Inclusions.roots(own.no(), Inclusions.sources(store)).contains(partition.stream())) {
             var others = layout.stream(partition.stream()).stream().toList();
             routes.report(own, type, others);
             return true;
         }
         return false;
+    }
+
+    /** A queue's filter is that of its instances, which are the same for each tenant. */
+    private Set<String> typesOfQueue(String queue) {
+        return store.queues().changes(queue, 0, MAX_INSTANCES).stream()
+                .filter(instance -> !instance.removed())
+                .flatMap(instance -> Filter.parse(instance.filter()).types().stream())
+                .collect(Collectors.toSet());
     }
 
     private void check(
@@ -102,7 +114,9 @@ final class UnroutedEventMonitor {
                 || Collections.disjoint(other.entityTypes(), handler.entityTypes())) {
             return;
         }
-        if (store.log().hasUnrouted(partition, from, to, types, own.no(), since)) {
+        if (store.log()
+                .hasUnrouted(
+                        partition, from, to, types.isEmpty() ? typesOfQueue(name) : types, false, own.no(), since)) {
             String cause = "the handler has missed events that a process appended to stream '" + other.name()
                     + "' but not to '" + own.name() + "', since " + since.truncatedTo(ChronoUnit.SECONDS)
                     + " or earlier";

@@ -137,6 +137,12 @@ public final class ChildTombstoneRouter {
         OfChild known = evidence.get(entity);
         long received = received(entity);
         boolean hasYielded = yielded.remove(entity);
+        if (routing.routesByType()
+                && Erasures.replacedDeletion(tombstone.event())
+                        .filter(filter::passesType)
+                        .isPresent()) {
+            return true; // the child would have received that deletion, even as the entity's only event
+        }
         if (known == null || known.received() || received > 0 || hasYielded) {
             declinable.remove(entity);
             boolean yields = known != null && yieldsToDeletion(tombstone, known, filter);

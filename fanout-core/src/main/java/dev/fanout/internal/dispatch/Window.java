@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.dispatch;
 
+import dev.fanout.Event;
 import dev.fanout.Outcome;
 import dev.fanout.internal.delivery.Disposition;
 import dev.fanout.internal.dispatch.EntityQueue.State;
@@ -12,6 +13,7 @@ import dev.fanout.internal.store.Cursors.Freed;
 import dev.fanout.internal.store.Cursors.Gate;
 import dev.fanout.internal.store.Cursors.ParkedRecord;
 import dev.fanout.internal.store.Cursors.Parking;
+import dev.fanout.internal.store.Erasures;
 import dev.fanout.internal.store.LogRecord;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -164,7 +166,11 @@ public final class Window {
                 slot.disposition == Disposition.FILTERED && slot.record.event().erased();
         Slot deletion = isFilteredTombstone ? entity.lastPending() : null;
         if (slot.disposition == Disposition.PENDING) {
-            if (latestOnly && last != null && last.failure == null && slot.failure == null) {
+            if (latestOnly
+                    && last != null
+                    && last.failure == null
+                    && slot.failure == null
+                    && supersedes(slot.record.event(), last.record.event())) {
                 last.disposition = Disposition.GATED;
                 slot.settles(entity.waiting.removeLast());
             }
@@ -182,6 +188,13 @@ public final class Window {
         } else {
             slot.forEach(one -> settle(entity, one));
         }
+    }
+
+    /** A tombstone does not stand for a deletion, because a handler may have a method for only that. */
+    private static boolean supersedes(Event next, Event last) {
+        return !next.erased()
+                || !last.deleted()
+                || (last.erased() && Erasures.replacedDeletion(last).isEmpty());
     }
 
     /** Queues an idle entity that has a waiting event. It goes first if its remaining events would otherwise run alone at the end. */

@@ -5,6 +5,8 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonInclude.Include;
 import com.fasterxml.jackson.annotation.JsonSetter;
 import com.fasterxml.jackson.annotation.Nulls;
+import java.lang.reflect.Constructor;
+import java.lang.reflect.Field;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
@@ -25,27 +27,27 @@ final class Inclusions {
      * still be written unless {@link #startsNull} holds.
      */
     static JsonInclude.Value byDefault(JsonInclude.Value inclusion) {
-        JsonInclude.Value all = replace(inclusion, Include.USE_DEFAULTS);
+        JsonInclude.Value all = replace(inclusion, Include.USE_DEFAULTS, Include.USE_DEFAULTS);
         return omits(inclusion.getValueInclusion()) ? all.withValueInclusion(Include.NON_NULL) : all;
     }
 
     /** Replaces the inclusion of a config override with one that omits nothing. */
     static JsonInclude.@Nullable Value configured(JsonInclude.@Nullable Value inclusion) {
-        return inclusion == null ? null : replace(inclusion, Include.USE_DEFAULTS);
+        return inclusion == null ? null : replace(inclusion, Include.USE_DEFAULTS, Include.USE_DEFAULTS);
     }
 
-    /** Replaces the inclusion of an annotated class, or of a property of that type, with one that omits only nulls. */
+    /** Replaces the inclusion of an annotated class, or of a property of that type, with one that omits only null properties. */
     static JsonInclude.Value annotated(JsonInclude.Value inclusion, Class<?> type) {
         // Jackson applies the filter for a reference's content only when it tests whether the reference is empty.
         boolean filtersReference = inclusion.getContentInclusion() == Include.CUSTOM
                 && (type == Optional.class || type == AtomicReference.class);
-        return filtersReference ? inclusion : replace(inclusion, Include.NON_NULL);
+        return filtersReference ? inclusion : replace(inclusion, Include.NON_NULL, Include.ALWAYS);
     }
 
-    private static JsonInclude.Value replace(JsonInclude.Value inclusion, Include replacement) {
+    private static JsonInclude.Value replace(JsonInclude.Value inclusion, Include replacement, Include ofContent) {
         JsonInclude.Value values =
                 omits(inclusion.getValueInclusion()) ? inclusion.withValueInclusion(replacement) : inclusion;
-        return omits(values.getContentInclusion()) ? values.withContentInclusion(replacement) : values;
+        return omits(values.getContentInclusion()) ? values.withContentInclusion(ofContent) : values;
     }
 
     private static boolean omits(Include include) {
@@ -66,6 +68,23 @@ final class Inclusions {
      */
     static boolean startsNull(@Nullable Object initial, UnaryOperator<@Nullable Object> getter) {
         return initial != null && orNull(() -> getter.apply(initial) == null ? initial : null) != null;
+    }
+
+    /** As {@link #startsNull}, for the builder's field of the same name. {@code Void} stands for no builder. */
+    static boolean builderStartsNull(Class<?> builder, String name) {
+        Field field = PayloadClasses.fields(builder).stream()
+                .filter(one -> one.getName().equals(name))
+                .findFirst()
+                .orElse(null);
+        try {
+            if (field == null || !field.trySetAccessible()) {
+                return false;
+            }
+            Constructor<?> constructor = builder.getDeclaredConstructor();
+            return constructor.trySetAccessible() && field.get(constructor.newInstance()) == null;
+        } catch (ReflectiveOperationException unknown) {
+            return false;
+        }
     }
 
     /** Calls a constructor or a getter that the application may not expect to run without data. */

@@ -24,9 +24,9 @@ import java.lang.reflect.Type;
 import java.time.Month;
 import java.time.OffsetDateTime;
 import java.time.ZonedDateTime;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
@@ -47,8 +47,9 @@ public final class Jackson2Codec implements Codec, BoundedEncoder, MemberEncoder
     private final RoundTripCheck roundTrips = new RoundTripCheck(
             this::write,
             this::writeWithoutToString,
-            this::decode,
-            type -> new Jackson2DecodeCheck(mapper()).problem(type));
+            this::decodeUnchecked,
+            type -> new Jackson2DecodeCheck(mapper()).problem(type),
+            this);
 
     private final RenamedPropertyCheck renames =
             new RenamedPropertyCheck(this::writeWithNulls, json -> decode(json, Map.class));
@@ -210,6 +211,11 @@ public final class Jackson2Codec implements Codec, BoundedEncoder, MemberEncoder
 
     @Override
     public @Nullable Object decodeGeneric(String json, Type type) {
+        roundTrips.checkEnums(type);
+        return decodeUnchecked(json, type);
+    }
+
+    private @Nullable Object decodeUnchecked(String json, Type type) {
         Optional<String> problem =
                 lostOnRead.computeIfAbsent(type, _ -> new Jackson2DecodeCheck(mapper).lostFields(type));
         if (problem.isPresent() && PayloadClasses.hasContent(json)) {
@@ -230,7 +236,17 @@ public final class Jackson2Codec implements Codec, BoundedEncoder, MemberEncoder
     }
 
     @Override
-    public Map<String, List<String>> propertyNames(Class<?> type) {
+    public Set<String> writtenNames(Class<?> type) {
+        return new Jackson2DecodeCheck(mapper).writtenNames(type);
+    }
+
+    @Override
+    public void checkSealedFields(Class<?> type) {
+        roundTrips.checkSealedFields(type);
+    }
+
+    @Override
+    public Map<String, Property> propertyNames(Type type) {
         return new Jackson2DecodeCheck(mapper).propertyNames(type);
     }
 
@@ -241,6 +257,7 @@ public final class Jackson2Codec implements Codec, BoundedEncoder, MemberEncoder
 
     @Override
     public void checkDecodable(Type type) {
+        roundTrips.checkEnums(type);
         Optional<String> problem = new Jackson2DecodeCheck(mapper).problem(type);
         if (problem.isPresent()) {
             throw PayloadClasses.undecodable(type.getTypeName(), problem.get());

@@ -3,6 +3,7 @@ package dev.fanout.internal.json;
 
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import com.fasterxml.jackson.databind.DeserializationContext;
+import com.fasterxml.jackson.databind.JavaType;
 import com.fasterxml.jackson.databind.JsonDeserializer;
 import com.fasterxml.jackson.databind.JsonMappingException;
 import com.fasterxml.jackson.databind.ObjectMapper;
@@ -14,12 +15,12 @@ import com.fasterxml.jackson.databind.deser.ValueInstantiator;
 import com.fasterxml.jackson.databind.deser.impl.UnsupportedTypeDeserializer;
 import com.fasterxml.jackson.databind.deser.std.ContainerDeserializerBase;
 import com.fasterxml.jackson.databind.ser.std.BeanSerializerBase;
+import dev.fanout.internal.json.PropertyNames.Property;
 import java.io.IOException;
 import java.lang.reflect.Type;
 import java.util.Collections;
 import java.util.IdentityHashMap;
 import java.util.Iterator;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -61,14 +62,32 @@ final class Jackson2DecodeCheck {
         }
     }
 
-    Map<String, List<String>> propertyNames(Type type) {
-        Map<String, List<String>> names = new TreeMap<>();
+    Set<String> writtenNames(Class<?> type) {
+        Set<String> names = new TreeSet<>();
+        try {
+            mapper.getSerializerProviderInstance()
+                    .findValueSerializer(type)
+                    .properties()
+                    .forEachRemaining(one -> names.add(one.getName()));
+        } catch (JsonMappingException _) {
+            // encoding reports it
+        }
+        return names;
+    }
+
+    Map<String, Property> propertyNames(Type type) {
+        Map<String, Property> names = new TreeMap<>();
         try {
             var found = context.findContextualValueDeserializer(mapper.constructType(type), null);
             if ((found.getDelegatee() == null ? found : found.getDelegatee()) instanceof BeanDeserializerBase bean) {
                 bean.properties().forEachRemaining(one -> {
                     var aliases = one.findAliases(context.getConfig()).stream().map(alias -> alias.getSimpleName());
-                    names.put(one.getName(), aliases.toList());
+                    JavaType content = one.getType();
+                    int maps = 0;
+                    for (; content.getContentType() != null; content = content.getContentType()) {
+                        maps += content.isMapLikeType() ? 1 : 0;
+                    }
+                    names.put(one.getName(), new Property(aliases.toList(), content, content.getRawClass(), maps));
                 });
             }
         } catch (JsonMappingException _) {
@@ -91,9 +110,8 @@ final class Jackson2DecodeCheck {
             if (decoded == null) {
                 return true; // an unknown type id fails each delivery
             }
-            Set<String> lost = new TreeSet<>();
-            writers.findValueSerializer(subclass).properties().forEachRemaining(one -> lost.add(one.getName()));
-            writers.findValueSerializer(decoded).properties().forEachRemaining(one -> lost.remove(one.getName()));
+            Set<String> lost = writtenNames(subclass);
+            lost.removeAll(writtenNames(decoded));
             var root = context.findContextualValueDeserializer(mapper.constructType(decoded), null);
             var reader = root instanceof Jackson2Restorer.Restoring ? root.getDelegatee() : root;
             return !lost.isEmpty()

@@ -102,7 +102,9 @@ final class Jackson2InclusionModule extends SimpleModule {
             Include inherited =
                     bean.findPropertyInclusion(JsonInclude.Value.empty()).getValueInclusion();
             boolean byDefault = config.getDefaultPropertyInclusion().getValueInclusion() == Include.NON_NULL;
-            boolean custom = bean.getClassAnnotations().has(JsonDeserialize.class);
+            JsonDeserialize reading = bean.getClassAnnotations().get(JsonDeserialize.class);
+            boolean custom = reading != null;
+            Class<?> builder = reading == null ? Void.class : reading.builder();
             // A creator, a builder or a deserializer may start from other values than the default constructor.
             Object initial = !custom
                             && properties.stream().anyMatch(BeanPropertyWriter::willSuppressNulls)
@@ -125,7 +127,8 @@ final class Jackson2InclusionModule extends SimpleModule {
                                         bean.getBeanClass(), !custom && definition.hasConstructorParameter());
                 if (needsNull) {
                     if ((annotated == Include.USE_DEFAULTS && !definition.couldDeserialize())
-                            || !Inclusions.startsNull(initial, property.getMember()::getValue)) {
+                            || !(Inclusions.startsNull(initial, property.getMember()::getValue)
+                                    || Inclusions.builderStartsNull(builder, definition.getInternalName()))) {
                         property.assignNullSerializer(NullSerializer.instance);
                     }
                 } else if (definition.hasConstructorParameter()

@@ -5,7 +5,6 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import dev.fanout.Codec;
 import dev.fanout.CodecException;
 import java.lang.reflect.Type;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -49,8 +48,9 @@ public final class Jackson3Codec implements Codec, BoundedEncoder, MemberEncoder
             value -> mapper().writer()
                     .without(EnumFeature.WRITE_ENUMS_USING_TO_STRING)
                     .writeValueAsString(value),
-            this::decode,
-            type -> new Jackson3DecodeCheck(mapper()).problem(type));
+            this::decodeUnchecked,
+            type -> new Jackson3DecodeCheck(mapper()).problem(type),
+            this);
 
     private final RenamedPropertyCheck renames =
             new RenamedPropertyCheck(this::writeWithNulls, json -> decode(json, Map.class));
@@ -170,6 +170,11 @@ public final class Jackson3Codec implements Codec, BoundedEncoder, MemberEncoder
 
     @Override
     public @Nullable Object decodeGeneric(String json, Type type) {
+        roundTrips.checkEnums(type);
+        return decodeUnchecked(json, type);
+    }
+
+    private @Nullable Object decodeUnchecked(String json, Type type) {
         Optional<String> problem =
                 lostOnRead.computeIfAbsent(type, _ -> new Jackson3DecodeCheck(mapper).lostFields(type));
         if (problem.isPresent() && PayloadClasses.hasContent(json)) {
@@ -190,7 +195,17 @@ public final class Jackson3Codec implements Codec, BoundedEncoder, MemberEncoder
     }
 
     @Override
-    public Map<String, List<String>> propertyNames(Class<?> type) {
+    public Set<String> writtenNames(Class<?> type) {
+        return new Jackson3DecodeCheck(mapper).writtenNames(type);
+    }
+
+    @Override
+    public void checkSealedFields(Class<?> type) {
+        roundTrips.checkSealedFields(type);
+    }
+
+    @Override
+    public Map<String, Property> propertyNames(Type type) {
         return new Jackson3DecodeCheck(mapper).propertyNames(type);
     }
 
@@ -201,6 +216,7 @@ public final class Jackson3Codec implements Codec, BoundedEncoder, MemberEncoder
 
     @Override
     public void checkDecodable(Type type) {
+        roundTrips.checkEnums(type);
         Jackson3DecodeCheck check = new Jackson3DecodeCheck(mapper);
         Optional<String> problem = check.problem(type);
         if (problem.isPresent()) {

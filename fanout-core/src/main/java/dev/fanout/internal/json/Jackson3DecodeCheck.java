@@ -2,12 +2,12 @@
 package dev.fanout.internal.json;
 
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
+import dev.fanout.internal.json.PropertyNames.Property;
 import java.lang.reflect.Type;
 import java.util.Collections;
 import java.util.IdentityHashMap;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -17,6 +17,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.DatabindException;
 import tools.jackson.databind.DeserializationContext;
+import tools.jackson.databind.JavaType;
 import tools.jackson.databind.ObjectMapper;
 import tools.jackson.databind.ValueDeserializer;
 import tools.jackson.databind.deser.AbstractDeserializer;
@@ -68,14 +69,32 @@ final class Jackson3DecodeCheck {
         }
     }
 
-    Map<String, List<String>> propertyNames(Type type) {
-        Map<String, List<String>> names = new TreeMap<>();
+    Set<String> writtenNames(Class<?> type) {
+        Set<String> names = new TreeSet<>();
+        try {
+            mapper._serializationContext()
+                    .findValueSerializer(type)
+                    .properties()
+                    .forEachRemaining(one -> names.add(one.getName()));
+        } catch (DatabindException _) {
+            // encoding reports it
+        }
+        return names;
+    }
+
+    Map<String, Property> propertyNames(Type type) {
+        Map<String, Property> names = new TreeMap<>();
         try {
             var found = context.findContextualValueDeserializer(mapper.constructType(type), null);
             if ((found.getDelegatee() == null ? found : found.getDelegatee()) instanceof BeanDeserializerBase bean) {
                 bean.properties().forEachRemaining(one -> {
                     var aliases = one.findAliases(context.getConfig()).stream().map(alias -> alias.getSimpleName());
-                    names.put(one.getName(), aliases.toList());
+                    JavaType content = one.getType();
+                    int maps = 0;
+                    for (; content.getContentType() != null; content = content.getContentType()) {
+                        maps += content.isMapLikeType() ? 1 : 0;
+                    }
+                    names.put(one.getName(), new Property(aliases.toList(), content, content.getRawClass(), maps));
                 });
             }
         } catch (DatabindException _) {
@@ -98,9 +117,8 @@ final class Jackson3DecodeCheck {
             if (decoded == null) {
                 return true; // an unknown type id fails each delivery
             }
-            Set<String> lost = new TreeSet<>();
-            writers.findValueSerializer(subclass).properties().forEachRemaining(one -> lost.add(one.getName()));
-            writers.findValueSerializer(decoded).properties().forEachRemaining(one -> lost.remove(one.getName()));
+            Set<String> lost = writtenNames(subclass);
+            lost.removeAll(writtenNames(decoded));
             var root = context.findContextualValueDeserializer(mapper.constructType(decoded), null);
             var reader = root instanceof Jackson3Restorer.Restoring ? root.getDelegatee() : root;
             return !lost.isEmpty()

@@ -15,9 +15,13 @@ import dev.fanout.CodecException;
 import java.lang.annotation.Annotation;
 import java.lang.reflect.AnnotatedElement;
 import java.lang.reflect.Field;
+import java.lang.reflect.GenericArrayType;
 import java.lang.reflect.Member;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
+import java.lang.reflect.ParameterizedType;
+import java.lang.reflect.Type;
+import java.lang.reflect.WildcardType;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
@@ -169,6 +173,24 @@ final class PayloadClasses {
                 // Compilers and bytecode enhancers add these.
                 .filter(field -> !field.isSynthetic() && !field.getName().contains("$"))
                 .toList();
+    }
+
+    /** Lists the classes in the type of a field, including its type arguments. */
+    static Stream<Class<?>> classesIn(Type type, Class<?> owner) {
+        return switch (type) {
+            case Class<?> array when array.isArray() -> classesIn(array.getComponentType(), owner);
+            case Class<?> plain -> Stream.of(plain);
+            case ParameterizedType generic ->
+                Stream.concat(Stream.of(generic.getRawType()), Stream.of(generic.getActualTypeArguments()))
+                        .flatMap(part -> classesIn(part, owner));
+            case GenericArrayType array -> classesIn(array.getGenericComponentType(), owner);
+            case WildcardType wildcard -> classesIn(wildcard.getUpperBounds()[0], owner);
+            // The owner may bind a type variable of its superclass.
+            default ->
+                owner.getGenericSuperclass() instanceof ParameterizedType parent
+                        ? Stream.of(parent.getActualTypeArguments()).flatMap(part -> classesIn(part, Object.class))
+                        : Stream.empty();
+        };
     }
 
     static Stream<Class<?>> hierarchy(Class<?> type) {

@@ -3,15 +3,26 @@ package dev.fanout.internal.json;
 
 import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
+import java.lang.reflect.Type;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.Stream;
 
-/** A codec that knows the top-level JSON names that it reads into a class. */
+/** A codec that knows the JSON names that it reads into a class. */
 public interface PropertyNames {
 
-    /** Returns the aliases by sorted name. Empty for a map, an abstract type, or a class with its own deserializer. */
-    Map<String, List<String>> propertyNames(Class<?> type);
+    /** A property, with the type that remains without its containers, and the number of maps among those. */
+    record Property(List<String> aliases, Type content, Class<?> contentClass, int maps) {}
+
+    /** Returns the properties by sorted name. Empty for a map, an abstract type, or a class with its own deserializer. */
+    Map<String, Property> propertyNames(Type type);
+
+    /** Returns the names that it writes for a class, including those that getters compute. */
+    Set<String> writtenNames(Class<?> type);
+
+    /** Throws a {@code CodecException} if a field of a sealed type, at any depth, would lose the class of its value. */
+    void checkSealedFields(Class<?> type);
 
     /** Returns whether decoding a subclass as its base class would drop properties, or fail on an unknown type id. */
     boolean losesProperties(Class<?> subclass, Class<?> base);

@@ -1,13 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.json;
 
+import com.fasterxml.jackson.annotation.JsonFormat;
+import com.fasterxml.jackson.annotation.JsonSubTypes;
 import dev.fanout.CodecException;
 import java.lang.reflect.Field;
 import java.lang.reflect.Method;
+import java.lang.reflect.Type;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.Collections;
+import java.util.HashSet;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
@@ -15,8 +19,11 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
@@ -31,6 +38,8 @@ final class RoundTripCheck {
 
     private final Function<Object, String> encoder;
     private final BiFunction<String, Class<?>, @Nullable Object> decoder;
+    private final PropertyNames names;
+    private final Map<Type, Optional<String>> enumProblems = new ConcurrentHashMap<>();
     private final TypeInfoCheck typeInfo;
     private final ScalarCheck scalars;
     private final Map<Class<?>, BeanShape> shapes = new ConcurrentHashMap<>();
@@ -43,10 +52,12 @@ final class RoundTripCheck {
             Function<Object, String> encoder,
             Function<Object, String> withoutToString,
             BiFunction<String, Class<?>, @Nullable Object> decoder,
-            Function<Class<?>, Optional<String>> decodeProblem) {
+            Function<Class<?>, Optional<String>> decodeProblem,
+            PropertyNames names) {
+        this.names = names;
         this.encoder = encoder;
         this.decoder = decoder;
-        this.typeInfo = new TypeInfoCheck(decodeProblem, this::decodes);
+        this.typeInfo = new TypeInfoCheck(decodeProblem, this::decodes, names);
         this.scalars = new ScalarCheck(encoder, withoutToString, decoder);
     }
 
@@ -54,6 +65,54 @@ final class RoundTripCheck {
     void register(BeanShape shape) {
         typeInfo.register(shape);
         shapes.put(shape.type(), shape);
+    }
+
+    /** Throws if a type holds an enum whose constants would all arrive as others. */
+    void checkEnums(Type type) {
+        Optional<String> problem = enumProblems.get(type);
+        if (problem == null) {
+            List<Class<?>> found =
+                    new ArrayList<>(PayloadClasses.classesIn(type, Object.class).toList());
+            Set<Class<?>> visited = new HashSet<>();
+            List.copyOf(found)
+                    .forEach(root -> visitFields(root, visited, _ -> true, (owner, field) -> {
+                        if (!field.isAnnotationPresent(JsonFormat.class)) {
+                            PayloadClasses.classesIn(field.getGenericType(), owner)
+                                    .forEach(found::add);
+                        }
+                    }));
+            problem = found.stream()
+                    .flatMap(one -> scalars.rejectedLabel(one).stream())
+                    .findFirst();
+            enumProblems.put(type, problem);
+        }
+        if (problem.isPresent()) {
+            throw PayloadClasses.undecodable(type.getTypeName(), problem.get());
+        }
+    }
+
+    /** Implements {@link PropertyNames#checkSealedFields}. */
+    void checkSealedFields(Class<?> type) {
+        visitFields(type, new HashSet<>(), owner -> !typeInfo.mayChooseSubclass(owner), typeInfo::refuseSealed);
+    }
+
+    /** Passes each field with default serialization that a class can hold at any depth, and the class that has the field. */
+    private void visitFields(
+            Class<?> type, Set<Class<?>> visited, Predicate<Class<?>> enters, BiConsumer<Class<?>, Field> action) {
+        if (type.getPackageName().startsWith("java.") || type.isEnum() || !visited.add(type)) {
+            return;
+        }
+        var _ = names.writtenNames(type); // registers the shape
+        BeanShape shape = shapes.get(type);
+        List<Class<?>> next = new ArrayList<>(type.isSealed() ? List.of(type.getPermittedSubclasses()) : List.of());
+        Stream.ofNullable(type.getAnnotation(JsonSubTypes.class))
+                .flatMap(all -> Stream.of(all.value()))
+                .forEach(one -> next.add(one.value()));
+        for (Field field : shape == null || !enters.test(type) ? List.<Field>of() : shape.written()) {
+            action.accept(type, field);
+            PayloadClasses.classesIn(field.getGenericType(), type).forEach(next::add);
+        }
+        next.forEach(one -> visitFields(one, visited, enters, action));
     }
 
     /** Checks a payload and the objects in it. MUST follow encoding it, which registers its classes. */

@@ -6,6 +6,7 @@ import java.util.Date;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiFunction;
@@ -21,7 +22,17 @@ final class ScalarCheck {
             Map.of("java.sql.Date", "LocalDate", "java.sql.Time", "LocalTime");
 
     /** The JSON of a constant, what it decodes to, whether that has the same JSON, and whether toString() causes that. */
-    private record Change(String json, String arrivesAs, boolean shared, boolean refused) {}
+    private record Change(String json, String arrivesAs, boolean shared, boolean refused, boolean onlyNameArrives) {
+
+        String describe(Enum<?> constant) {
+            return constant.getDeclaringClass().getName() + "." + constant.name() + " would arrive as " + arrivesAs
+                    + ", because Jackson writes " + (shared ? "both" : "it") + " as " + json;
+        }
+    }
+
+    private static final String ACCEPT_VALUE =
+            "let the enum's @JsonCreator or deserializer accept that value, which also repairs stored events,"
+                    + " or put @JsonValue on a method that returns what it accepts, such as name()";
 
     private final Function<Object, String> encoder;
     private final Function<Object, String> withoutToString;
@@ -51,19 +62,16 @@ final class ScalarCheck {
 
     private void checkConstant(Enum<?> constant, String json, Predicate<Enum<?>> survives) {
         Class<? extends Enum<?>> type = constant.getDeclaringClass();
-        if (!changes.containsKey(type)) {
-            changes.put(type, findChanges(type));
-        }
-        Change change = changes.getOrDefault(type, Map.of()).get(constant);
+        Change change = changesOf(type).get(constant);
         // A property can have a format of its own. A mere warning MUST NOT run the payload's code again.
         if (change == null
+                || change.onlyNameArrives() // its readers are refused, and a sink needs the label
                 || (!change.refused() && reported.contains(type))
                 || !json.contains(change.json())
                 || (change.refused() && survives.test(constant))) {
             return;
         }
-        String problem = type.getName() + "." + constant.name() + " would arrive as " + change.arrivesAs()
-                + ", because Jackson writes " + (change.shared() ? "both" : "it") + " as " + change.json();
+        String problem = change.describe(constant);
         if (change.refused()) {
             throw new CodecException(
                     problem
@@ -73,30 +81,56 @@ final class ScalarCheck {
         if (reported.add(type)) {
             String remedy = change.shared()
                     ? "give each constant its own value in the enum's @JsonValue, @JsonProperty or serializer"
-                    : "let the enum's @JsonCreator or deserializer accept that value, which also repairs stored events,"
-                            + " or put @JsonValue on a method that returns what it accepts, such as name()";
+                    : ACCEPT_VALUE;
             LoggerFactory.getLogger(ScalarCheck.class).warn("{}. Unless you intend that, {}", problem, remedy);
         }
     }
 
+    /** Explains why a class is an enum that is written with a label, and read only by its names. */
+    Optional<String> rejectedLabel(Class<?> type) {
+        return (type.isEnum() ? changesOf(type) : Map.<Enum<?>, Change>of())
+                .entrySet().stream()
+                        .filter(one -> one.getValue().onlyNameArrives())
+                        .map(one -> one.getValue().describe(one.getKey()) + ". To correct that, " + ACCEPT_VALUE)
+                        .sorted()
+                        .findFirst();
+    }
+
+    private Map<Enum<?>, Change> changesOf(Class<?> type) {
+        if (!changes.containsKey(type)) {
+            changes.put(type, findChanges(type));
+        }
+        return changes.getOrDefault(type, Map.of());
+    }
+
     /** Decodes each constant once. An annotation or a creator may merge constants on purpose, but a label does not. */
-    private Map<Enum<?>, Change> findChanges(Class<? extends Enum<?>> type) {
+    private Map<Enum<?>, Change> findChanges(Class<?> type) {
         Map<Enum<?>, Change> found = new HashMap<>();
-        for (Enum<?> constant : type.getEnumConstants()) {
+        for (Enum<?> constant : (Enum<?>[]) type.getEnumConstants()) {
             try {
                 String json = encoder.apply(constant);
                 if (!(decoder.apply(json, type) instanceof Enum<?> other)) {
-                    found.put(constant, new Change(json, "null", false, false));
+                    found.put(constant, new Change(json, "null", false, false, arrivesByName(constant)));
                 } else if (!other.equals(constant)) {
                     boolean shared = encoder.apply(other).equals(json);
                     boolean refused = shared && !withoutToString.apply(other).equals(withoutToString.apply(constant));
-                    found.put(constant, new Change(json, other.name(), shared, refused));
+                    found.put(
+                            constant,
+                            new Change(json, other.name(), shared, refused, !shared && arrivesByName(constant)));
                 }
             } catch (RuntimeException unreadable) {
                 LoggerFactory.getLogger(ScalarCheck.class).debug("{} may be meant only for writing", type);
             }
         }
         return found;
+    }
+
+    private boolean arrivesByName(Enum<?> constant) {
+        try {
+            return constant.equals(decoder.apply(withoutToString.apply(constant), constant.getDeclaringClass()));
+        } catch (RuntimeException unreadable) {
+            return false;
+        }
     }
 
     private void checkDate(Object value, Object payload) {

@@ -6,11 +6,7 @@ import dev.fanout.CodecException;
 import dev.fanout.internal.problem.RefusalReason;
 import java.lang.reflect.Executable;
 import java.lang.reflect.Field;
-import java.lang.reflect.GenericArrayType;
 import java.lang.reflect.Modifier;
-import java.lang.reflect.ParameterizedType;
-import java.lang.reflect.Type;
-import java.lang.reflect.WildcardType;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
@@ -35,11 +31,13 @@ final class TypeInfoCheck {
 
     private final Function<Class<?>, Optional<String>> decodeProblem;
     private final Predicate<Object> decodes;
+    private final PropertyNames names;
 
-    /** The fields of each class that have not passed the check yet, with the abstract classes in their types. */
+    /** The fields of each class that have not passed the check yet, with the abstract and sealed classes in their types. */
     private final Map<Class<?>, Map<Field, List<Class<?>>>> unchecked = new ConcurrentHashMap<>();
 
-    TypeInfoCheck(Function<Class<?>, Optional<String>> decodeProblem, Predicate<Object> decodes) {
+    TypeInfoCheck(Function<Class<?>, Optional<String>> decodeProblem, Predicate<Object> decodes, PropertyNames names) {
+        this.names = names;
         this.decodeProblem = decodeProblem;
         this.decodes = decodes;
     }
@@ -48,7 +46,11 @@ final class TypeInfoCheck {
         Map<Field, List<Class<?>>> fields = new ConcurrentHashMap<>();
         for (Field field : shape.written()) {
             fields.put(
-                    field, abstractClasses(field.getGenericType(), shape.type()).toList());
+                    field,
+                    PayloadClasses.classesIn(field.getGenericType(), shape.type())
+                            .filter(one -> isAbstract(one) || (one.isSealed() && !one.isEnum()))
+                            .filter(one -> !one.getPackageName().startsWith("java."))
+                            .toList());
         }
         fields.values().removeIf(List::isEmpty);
         unchecked.putIfAbsent(shape.type(), fields);
@@ -60,7 +62,7 @@ final class TypeInfoCheck {
             return;
         }
         fields.forEach((field, types) -> {
-            if (!hasValue(RoundTripCheck.read(field, owner))) {
+            if (!hasValue(RoundTripCheck.read(field, owner), types)) {
                 return;
             }
             Class<?> type = types.stream()
@@ -68,42 +70,68 @@ final class TypeInfoCheck {
                     .max(Comparator.comparing(Class::isSealed))
                     .orElse(null);
             // A creator or a deserializer of an enclosing class may choose the subclass.
-            if (type == null || isDecodable(owner)) {
+            if (type == null || isDecodable(owner, type)) {
                 fields.remove(field);
             } else if (type.isSealed()) {
                 // The field stays unchecked, because the next payload may enclose it in another class.
-                if (!decodesAsBean(payload)) {
+                if (!decodesAsBean(payload, type)) {
                     throw RefusalReason.SEALED_FIELD.mark(
-                            new CodecException(describe(owner, field, "would lose its class", type), null));
+                            new CodecException(describe(owner.getClass(), field, "would lose its class", type), null));
                 }
-            } else if (fields.remove(field) != null && !decodesAsBean(payload)) {
-                LOG.warn("{}", describe(owner, field, "cannot be decoded", type));
+            } else if (fields.remove(field) != null && !decodesAsBean(payload, type)) {
+                LOG.warn("{}", describe(owner.getClass(), field, "cannot be decoded", type));
             }
         });
     }
 
-    private static String describe(Object owner, Field field, String problem, Class<?> type) {
-        return owner.getClass().getName() + "." + field.getName()
+    /** Throws if a field has a sealed type without type information. */
+    void refuseSealed(Class<?> owner, Field field) {
+        for (Class<?> type : unchecked.getOrDefault(owner, Map.of()).getOrDefault(field, List.of())) {
+            if (type.isSealed() && lacksTypeInfo(type)) {
+                throw new CodecException(describe(owner, field, "would lose its class", type), null);
+            }
+        }
+    }
+
+    /** Returns whether a class has a creator or a deserializer of its own. */
+    boolean mayChooseSubclass(Class<?> type) {
+        return names.propertyNames(type).isEmpty()
+                || Stream.<Executable>concat(
+                                Stream.of(type.getDeclaredConstructors()), Stream.of(type.getDeclaredMethods()))
+                        .anyMatch(one -> one.isAnnotationPresent(JsonCreator.class));
+    }
+
+    private static boolean isAbstract(Class<?> type) {
+        return Modifier.isAbstract(type.getModifiers()) && !type.isPrimitive() && !type.isEnum();
+    }
+
+    private static String describe(Class<?> owner, Field field, String problem, Class<?> type) {
+        return owner.getName() + "." + field.getName()
                 + " " + problem + ", because Jackson does not store which subtype of " + type.getName() + " it holds."
                 + " Put @JsonTypeInfo and @JsonSubTypes on that type, or declare a concrete class";
     }
 
     /** A container or a generic class proves nothing, because Jackson decodes its content to maps. */
-    private boolean decodesAsBean(@Nullable Object payload) {
-        return payload != null && payload.getClass().getTypeParameters().length == 0 && isDecodable(payload);
+    private boolean decodesAsBean(@Nullable Object payload, Class<?> held) {
+        return payload != null && payload.getClass().getTypeParameters().length == 0 && isDecodable(payload, held);
     }
 
     private boolean lacksTypeInfo(Class<?> type) {
-        return problem(type).equals(Optional.of(PayloadClasses.noCreator(type)));
+        return isAbstract(type)
+                ? problem(type).equals(Optional.of(PayloadClasses.noCreator(type)))
+                : !mayChooseSubclass(type) && subclasses(type).anyMatch(one -> names.losesProperties(one, type));
+    }
+
+    private static Stream<Class<?>> subclasses(Class<?> type) {
+        return Stream.ofNullable(type.getPermittedSubclasses())
+                .flatMap(Stream::of)
+                .flatMap(one -> Stream.concat(Stream.of(one), subclasses(one)));
     }
 
     /** Decodes only if the class leaves the answer open, because a constructor may have side effects. */
-    private boolean isDecodable(Object value) {
+    private boolean isDecodable(Object value, Class<?> held) {
         Class<?> type = value.getClass();
-        boolean mayDelegate = Stream.<Executable>concat(
-                        Stream.of(type.getDeclaredConstructors()), Stream.of(type.getDeclaredMethods()))
-                .anyMatch(one -> one.isAnnotationPresent(JsonCreator.class));
-        return (mayDelegate || problem(type).isEmpty()) && decodes.test(value);
+        return (mayChooseSubclass(type) || (isAbstract(held) && problem(type).isEmpty())) && decodes.test(value);
     }
 
     private Optional<String> problem(Class<?> type) {
@@ -114,33 +142,13 @@ final class TypeInfoCheck {
         }
     }
 
-    private static boolean hasValue(@Nullable Object value) {
+    /** A value of exactly a declared class loses nothing. */
+    private static boolean hasValue(@Nullable Object value, List<Class<?>> declared) {
         return (value instanceof Collection
                         || value instanceof Map
                         || value instanceof Optional
                         || value instanceof Object[])
-                ? RoundTripCheck.elements(value).stream().anyMatch(TypeInfoCheck::hasValue)
-                : value != null;
-    }
-
-    private static Stream<Class<?>> abstractClasses(Type type, Class<?> owner) {
-        return switch (type) {
-            case Class<?> array when array.isArray() -> abstractClasses(array.getComponentType(), owner);
-            case Class<?> plain ->
-                Stream.<Class<?>>of(plain)
-                        .filter(one -> Modifier.isAbstract(one.getModifiers())
-                                && !one.getPackageName().startsWith("java."));
-            case ParameterizedType generic ->
-                Stream.concat(Stream.of(generic.getRawType()), Stream.of(generic.getActualTypeArguments()))
-                        .flatMap(part -> abstractClasses(part, owner));
-            case GenericArrayType array -> abstractClasses(array.getGenericComponentType(), owner);
-            case WildcardType wildcard -> abstractClasses(wildcard.getUpperBounds()[0], owner);
-            // The owner may bind a type variable of its superclass.
-            default ->
-                owner.getGenericSuperclass() instanceof ParameterizedType parent
-                        ? Stream.of(parent.getActualTypeArguments())
-                                .flatMap(part -> abstractClasses(part, Object.class))
-                        : Stream.empty();
-        };
+                ? RoundTripCheck.elements(value).stream().anyMatch(one -> hasValue(one, declared))
+                : value != null && !declared.contains(value.getClass());
     }
 }

@@ -63,8 +63,19 @@ final class InstanceTombstoneRouter {
                     holders.put(entity, holders(tombstone, known));
                 }
             });
+            records.subList(0, end).forEach(this::addReadersOfDeletion);
         }
         return records.subList(0, end);
+    }
+
+    /** An instance that names the type of a replaced deletion would have received it, even as the entity's only event. */
+    private void addReadersOfDeletion(LogRecord record) {
+        Erasures.replacedDeletion(record.event())
+                .filter(queueFilter::passesType)
+                .ifPresent(
+                        type -> instanceCache.ofTenant(record.event().entity().tenant()).stream()
+                                .filter(instance -> instance.filter().types().contains(type))
+                                .forEach(instance -> given(instance, record)));
     }
 
     private Set<Long> holders(Event tombstone, OfQueue known) {

@@ -171,6 +171,13 @@ public interface Appends<T> {
     Optional<Entity> find(T tx, EntityRef entity);
 
     /**
+     * Looks for entities with the same types and ids in the default tenant, in one round trip. An erased one does not count.
+     *
+     * @return the ids that it found, by type. May omit a type only if the default tenant has no entity of it
+     */
+    Map<String, Set<String>> inDefaultTenant(T tx, List<EntityRef> entities);
+
+    /**
      * Reads streams and children in the application's transaction, which stays usable even if the schema does not exist
      * yet. The engine calls this while {@link Lifecycle#open} has not succeeded.
      *

@@ -22,6 +22,15 @@ public interface Erasures {
     /** The value of {@link #HEADER} for a deletion that has kept its type and payload. */
     String KEPT = "kept";
 
+    /** The header of a tombstone that has replaced a deletion, with that deletion's type. Its prefix keeps it from sinks. */
+    String DELETION_HEADER = "local-fanout-deletion";
+
+    /** Returns the type of the deletion that a tombstone has replaced. In a replay, that deletion has no effect left to undo. */
+    static Optional<String> replacedDeletion(Event event) {
+        return Optional.ofNullable(
+                event.erased() && !event.replayed() ? event.headers().get(DELETION_HEADER) : null);
+    }
+
     /** The text that replaces a failure cause. */
     String CAUSE = "erased";
 
@@ -50,7 +59,7 @@ public interface Erasures {
      *   <li>turns every event into a tombstone of type {@code <entity type>.deleted} with the payload {@code null},
      *       only the {@link #HEADER} and no idempotency key;
      *   <li>except that any other deletion whose payload holds only the id and the tenant keeps its type, payload and
-     *       revision, and is marked as {@link #KEPT};
+     *       revision, and is marked as {@link #KEPT}. One with further values gets the {@link #DELETION_HEADER};
      *   <li>appends one more such tombstone to every stream that the entity has reached;
      *   <li>clears the state.
      * </ul>

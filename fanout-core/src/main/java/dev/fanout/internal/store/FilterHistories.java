@@ -49,8 +49,11 @@ public interface FilterHistories {
     /** Reads the histories of those attached children whose filter has ever changed, by name. */
     Map<String, FilterHistory> filterHistories(Collection<String> children);
 
-    /** Reads the current filter of a child, whether or not it has ever changed. */
-    String currentFilter(String child);
+    /** The part of a {@link FilterHistory} that every child has. */
+    record Current(String filter, Set<String> notes) {}
+
+    /** Reads the current filter of a child, whether or not it has ever changed. Works before the store is opened. */
+    Current currentFilter(String child);
 
     /**
      * Adds and removes notes atomically.

@@ -63,10 +63,11 @@ public interface Lifecycle<T> {
      * Checks that this process has the privileges to run the relay and cursors, in addition to appending. The engine
      * calls this before it acquires its first lease.
      *
+     * @param totals the projections that need the store's schema
      * @throws dev.fanout.StartRefusedException if a privilege is missing; the message names the remedy
      * @throws dev.fanout.StoreUnavailableException if the database is unreachable
      */
-    void checkMayRun();
+    void checkMayRun(List<Totals> totals);
 
     /** Runs the checks that a store for administration skips when it opens, and that an erasure needs. */
     void checkMayErase();

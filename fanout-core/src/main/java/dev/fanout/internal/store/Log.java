@@ -134,13 +134,17 @@ public interface Log {
      * Returns whether a range of positions holds an event of one of the types that was not appended to {@code stream}.
      *
      * @param to the end of the range, exclusive
+     * @param ofEntities whether the types are entity types instead of event types
      * @param since events that were appended earlier do not count
      */
-    boolean hasUnrouted(StreamPartition partition, long from, long to, Set<String> types, int stream, Instant since);
-
-    /** Like {@link #hasUnrouted}, but selects the events by their entity type. */
-    boolean hasUnroutedEntities(
-            StreamPartition partition, long from, long to, Set<String> entityTypes, int stream, Instant since);
+    boolean hasUnrouted(
+            StreamPartition partition,
+            long from,
+            long to,
+            Set<String> types,
+            boolean ofEntities,
+            int stream,
+            Instant since);
 
     /**
      * Reads a tenant's events in sequence order, in one statement. A stream that is partitioned by tenant numbers

@@ -5,6 +5,7 @@ import dev.fanout.Generations;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -48,6 +49,11 @@ public interface ProjectionAdapter {
      */
     default List<String> tables() {
         return List.of();
+    }
+
+    /** Returns the delegate if it is declared as {@link Totals}. Only the supplier may create it. */
+    default Optional<Supplier<Totals>> totals() {
+        return Optional.empty();
     }
 
     /**

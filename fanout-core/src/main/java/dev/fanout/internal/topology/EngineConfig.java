@@ -14,6 +14,7 @@ import dev.fanout.Settings;
 import dev.fanout.StartRefusedException;
 import dev.fanout.StreamSpec;
 import dev.fanout.internal.append.FanoutInterceptorChain;
+import dev.fanout.internal.append.TenantGuard;
 import dev.fanout.internal.bridge.HandlerDeclarations;
 import dev.fanout.internal.bridge.PeriodicWork;
 import dev.fanout.internal.bridge.Schedules;
@@ -66,6 +67,7 @@ public record EngineConfig<T>(
         Set<String> serialChildren,
         Set<String> impliedHistory,
         WaitHook beforeWait,
+        TenantGuard<T> tenantGuard,
         PropertySets propertySets,
         HandlerDeclarations handlers) {
 

@@ -7,6 +7,7 @@ import dev.fanout.StreamSpec;
 import dev.fanout.internal.bridge.HandlerDeclarations;
 import dev.fanout.internal.store.Layout;
 import java.util.Collection;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 
@@ -52,25 +53,54 @@ public enum EntityOrder {
         if (!ordered || child.transactional() == null) {
             return NONE;
         }
-        Set<String> types = handlers.handlers().stream()
-                .filter(handler -> handler.name().equals(child.name())
-                        && !handler.entityTypes().isEmpty())
-                .map(HandlerDeclarations.Handler::entityTypes)
-                .findFirst()
+        Set<String> types = entityTypes(child, handlers)
                 .or(() -> layout.stream(UpstreamChain.rootStream(layout, attachment))
                         .map(Layout.Stream::entityTypes))
                 .orElse(Set.of());
-        boolean hasOneType = types.size() == 1
-                || Stream.concat(
-                                Stream.ofNullable(child.filter()),
-                                path.filters().stream().flatMap(one -> Stream.ofNullable(one.declarative())))
-                        .anyMatch(filter -> !filter.isAnyType()
-                                && ((filter.types().size() == 1
-                                                && filter.prefixes().isEmpty())
-                                        || types.stream().anyMatch(type -> namesOnly(filter, type))));
+        boolean hasOneType = hasOneType(
+                types,
+                Stream.concat(
+                        Stream.ofNullable(child.filter()),
+                        path.filters().stream().flatMap(one -> Stream.ofNullable(one.declarative()))));
         return child.declaredJoins()
                 .map(joins -> joins ? DECLARED : hasOneType ? NONE : WAIVED)
                 .orElse(hasOneType ? MAY_JOIN : JOINS);
+    }
+
+    /** Returns whether a child that declares no order would count as {@link #JOINS} on one partition of a stream, and needs that. */
+    public static boolean infersJoin(ChildSpec<?> child, HandlerDeclarations handlers, Set<String> typesOfStream) {
+        Set<String> types = entityTypes(child, handlers).orElse(typesOfStream);
+        return child.transactional() != null
+                && child.concurrency() == 1
+                && !child.isLatestOnly()
+                && child.declaredJoins().isEmpty()
+                && !ProjectionCapabilities.keepsTotals(child)
+                && types.size() > 1
+                && !hasOneType(types, Stream.ofNullable(child.filter()));
+    }
+
+    /** Returns whether a child declares the order across entities, or is known to join. Several partitions would break that. */
+    public static boolean needsOnePartition(ChildSpec<?> child, HandlerDeclarations handlers, Layout layout) {
+        return StrictOrderValidator.optionOf(child) != null
+                || layout.attachment(child.name())
+                        .flatMap(attachment -> layout.stream(attachment.stream()))
+                        .filter(stream -> infersJoin(child, handlers, stream.entityTypes()))
+                        .isPresent();
+    }
+
+    private static Optional<Set<String>> entityTypes(ChildSpec<?> child, HandlerDeclarations handlers) {
+        return handlers.handlers().stream()
+                .filter(handler -> handler.name().equals(child.name())
+                        && !handler.entityTypes().isEmpty())
+                .map(HandlerDeclarations.Handler::entityTypes)
+                .findFirst();
+    }
+
+    private static boolean hasOneType(Set<String> types, Stream<Filter> filters) {
+        return types.size() == 1
+                || filters.anyMatch(filter -> !filter.isAnyType()
+                        && ((filter.types().size() == 1 && filter.prefixes().isEmpty())
+                                || types.stream().anyMatch(type -> namesOnly(filter, type))));
     }
 
     /** Returns whether the child joins entities, given whether it has received several entity types. */

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.topology;
 
+import java.util.Collections;
 import java.util.Set;
 
 /** Identifies the code behind a handler's name. All values except the application's name are fingerprints. */
@@ -12,6 +13,13 @@ public record HandlerOrigin(String code, String filter, String application, Set<
             return !includes(other) && !other.includes(this);
         }
         return !application.equals(other.application) && (!code.equals(other.code) || !filter.equals(other.filter));
+    }
+
+    /** Returns whether the other belongs to another named application, and shares no class with this one. */
+    public boolean isUnrelated(HandlerOrigin other) {
+        return !other.application.isEmpty()
+                && !application.equals(other.application)
+                && Collections.disjoint(classes, other.classes);
     }
 
     /** A process that has all of another's classes can handle that one's events too. */

@@ -60,7 +60,7 @@ public final class ImpliedHistory {
     }
 
     /** Returns the stored streams whose history a new child receives. */
-    private static Set<Integer> roots(UpstreamChain chain, EngineConfig<?> config, Layout layout) {
+    static Set<Integer> roots(UpstreamChain chain, EngineConfig<?> config, Layout layout) {
         if (!chain.unknown().isEmpty()) {
             return Set.of();
         }

@@ -6,10 +6,12 @@ import dev.fanout.Generations;
 import dev.fanout.Projection;
 import dev.fanout.TransactionalProjection;
 import dev.fanout.internal.store.ProjectionAdapter;
+import dev.fanout.internal.store.Totals;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Reads the optional capabilities of a child's projection, also through a {@link ProjectionAdapter}. */
@@ -57,6 +59,27 @@ public final class ProjectionCapabilities {
     /** Returns the tables that a child declares. Runs no application code. */
     public static List<String> tables(ChildSpec<?> child) {
         return child.transactional() instanceof ProjectionAdapter adapter ? adapter.tables() : List.of();
+    }
+
+    /** Runs no application code. */
+    public static boolean keepsTotals(ChildSpec<?> child) {
+        return totals(child).isPresent();
+    }
+
+    /** Returns the {@link Totals} among some children. May create them. */
+    public static List<Totals> totals(List<? extends ChildSpec<?>> children) {
+        return children.stream()
+                .flatMap(child -> totals(child).stream())
+                .map(Supplier::get)
+                .toList();
+    }
+
+    private static Optional<Supplier<Totals>> totals(ChildSpec<?> child) {
+        return switch (child.transactional()) {
+            case Totals totals -> Optional.of(() -> totals);
+            case ProjectionAdapter adapter -> adapter.totals();
+            case null, default -> Optional.empty();
+        };
     }
 
     /** Returns why the application cannot fill copies of a child's tables. */

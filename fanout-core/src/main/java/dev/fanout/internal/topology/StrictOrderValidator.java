@@ -33,10 +33,7 @@ public final class StrictOrderValidator {
             return;
         }
         Layout layout = stored.get();
-        boolean isAttached = layout.attachments().stream()
-                .anyMatch(one -> one.child().equals(child.name())
-                        || one.child().equals(child.renamedFrom())
-                        || one.formerNames().contains(child.name()));
+        boolean isAttached = isAttached(child, layout);
         Set<String> seen = new HashSet<>();
         for (String at = child.stream(); at != null && seen.add(at); at = parentOf(at, children, layout)) {
             String name = at;
@@ -54,6 +51,38 @@ public final class StrictOrderValidator {
                         "use a stream with one partition or partitioned by tenant, or remove " + option);
             }
         }
+    }
+
+    /** Also refuses a new child that is known to join on a stored stream. A stream that is declared with it shows the intent. */
+    public static void check(ChildSpec<?> child, EngineConfig<?> config, Supplier<Layout> stored) {
+        check(child, config.streams(), config.children(), stored);
+        boolean joinsNothing = config.streams().stream()
+                .filter(stream -> stream.name().equals(child.stream()))
+                .anyMatch(
+                        stream -> !EntityOrder.infersJoin(child, config.handlers(), Set.copyOf(stream.entityTypes())));
+        if (child.transactional() == null
+                || joinsNothing
+                || optionOf(child) != null
+                || isAttached(child, stored.get())) {
+            return;
+        }
+        stored.get().stream(String.valueOf(child.stream()))
+                .filter(stream ->
+                        isSpread(stream) && EntityOrder.infersJoin(child, config.handlers(), stream.entityTypes()))
+                .ifPresent(stream -> {
+                    throw StartRefusedException.of(
+                            "the new handler '%s' joins entity types, but the %d partitions of stream '%s' keep no order across entities. Nothing was changed."
+                                    .formatted(child.name(), stream.currentSet().size(), stream.name()),
+                            "Run `fanout repartition %s 1`, and start again. If it never reads what another entity's event wrote, declare joins(false) (in Spring, joins = \"false\") instead"
+                                    .formatted(stream.name()));
+                });
+    }
+
+    private static boolean isAttached(ChildSpec<?> child, Layout layout) {
+        return layout.attachments().stream()
+                .anyMatch(one -> one.child().equals(child.name())
+                        || one.child().equals(child.renamedFrom())
+                        || one.formerNames().contains(child.name()));
     }
 
     /** Returns the option by which a child demands the order across entities, or null. */

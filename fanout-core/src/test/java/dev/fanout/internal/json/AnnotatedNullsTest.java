@@ -13,7 +13,9 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.fanout.Codec;
+import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -166,5 +168,52 @@ class AnnotatedNullsTest {
 
         assertThat(codec.encode(new Sparse(null))).isEqualTo("{}");
         assertThat(codec.encode(filtered)).isEqualTo("{}");
+    }
+
+    @JsonInclude(NON_NULL)
+    @com.fasterxml.jackson.databind.annotation.JsonDeserialize(builder = CopyingBuilder.class)
+    @tools.jackson.databind.annotation.JsonDeserialize(builder = CopyingBuilder.class)
+    public static class Tagged {
+        public List<String> tags;
+        public String note;
+    }
+
+    public static class CopyingBuilder {
+        private List<String> tags;
+        private String note = "none";
+
+        public CopyingBuilder withTags(List<String> value) {
+            tags = List.copyOf(value);
+            return this;
+        }
+
+        public CopyingBuilder withNote(String value) {
+            note = value;
+            return this;
+        }
+
+        public Tagged build() {
+            Tagged built = new Tagged();
+            built.tags = tags;
+            built.note = note;
+            return built;
+        }
+    }
+
+    @Test
+    void a_builder_gets_only_the_nulls_that_replace_its_defaults() {
+        String json = codec.encode(new Tagged());
+
+        assertThat(json).isEqualTo("{\"note\":null}");
+        assertThat(codec.decode(json, Tagged.class)).hasAllNullFieldsOrProperties();
+    }
+
+    record Changes(@JsonInclude(content = NON_NULL) Map<String, String> values) {}
+
+    @Test
+    void a_maps_null_value_arrives() {
+        Changes cleared = new Changes(Collections.singletonMap("phone", null));
+
+        assertThat(codec.decode(codec.encode(cleared), Changes.class)).isEqualTo(cleared);
     }
 }

@@ -183,17 +183,25 @@ class ChangedValuesTest {
     }
 
     @Test
-    void a_label_that_the_creator_does_not_read_causes_one_warning_with_jackson_3() {
-        for (Object payload : List.of(new Shipped(Carrier.POST), List.of(Carrier.POST), Map.of(Carrier.POST, 1))) {
-            Codec codec = new Jackson3Codec();
+    void a_label_that_the_creator_does_not_read_is_written_but_its_readers_are_refused() {
+        Codec codec = new Jackson3Codec();
 
-            assertThat(log(() -> codec.encode(payload)))
-                    .hasLineCount(1)
-                    .contains("WARN", "Carrier.POST would arrive as UNKNOWN", "@JsonCreator", "name()");
-            assertThat(log(() -> codec.encode(new Shipped(Carrier.COURIER)))).isEmpty();
-            assertThat(log(() -> new Jackson2Codec().encode(payload))).isEmpty();
+        assertThat(log(() -> assertThat(codec.encode(new Shipped(Carrier.POST))).contains(Carrier.POST.toString())))
+                .isEmpty();
+
+        for (Class<?> type : List.of(Shipped.class, Shipments.class, Carrier.class)) {
+            assertThatThrownBy(() -> codec.checkDecodable(type))
+                    .hasMessageContainingAll("would arrive as UNKNOWN", "@JsonCreator", "name()");
+            new Jackson2Codec().checkDecodable(type);
         }
+        assertThatThrownBy(() -> codec.decode(codec.encode(new Shipped(Carrier.POST)), Shipped.class))
+                .hasMessageContaining("repairs stored events");
+        assertThat(codec.decode(codec.encode(new Shipped(Carrier.POST)), Object.class))
+                .isNotNull();
+        codec.checkDecodable(Coded.class);
     }
+
+    record Shipments(List<Map<String, Shipped>> all) {}
 
     @ParameterizedTest
     @MethodSource("codecs")

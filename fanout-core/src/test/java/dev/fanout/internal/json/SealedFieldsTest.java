@@ -13,6 +13,7 @@ import dev.fanout.CodecException;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -149,5 +150,53 @@ class SealedFieldsTest {
                 .isInstanceOf(CodecException.class)
                 .hasMessageContainingAll(field, "@JsonTypeInfo")
                 .hasMessageNotContaining("500");
+    }
+
+    public static sealed class Parcel {
+        public int grams = 1;
+    }
+
+    public static final class Pallet extends Parcel {
+        public int layers = 2;
+    }
+
+    public static sealed class Letter {
+        public int grams = 1;
+    }
+
+    public static final class Postcard extends Letter {}
+
+    record Sent(List<Parcel> parcels) {}
+
+    record Posted(Letter letter, Tagged fee, Custom tip, Sign sign) {}
+
+    record Later(Map<String, Sent> byDay) {}
+
+    record Maybe(Optional<Movement> movement) {}
+
+    record Chosen(Movement movement) {
+        @JsonCreator(mode = JsonCreator.Mode.DELEGATING)
+        static Chosen of(Map<String, Object> json) {
+            return new Chosen(CHARGE);
+        }
+    }
+
+    @Test
+    void a_class_shows_without_a_value_whether_a_sealed_field_would_lose_its_class() {
+        PropertyNames names = (PropertyNames) codec;
+
+        for (Class<?> type : List.of(Maybe.class, Sent.class, Later.class)) {
+            assertThatThrownBy(() -> names.checkSealedFields(type)).hasMessageContaining("would lose its class");
+        }
+        List.of(Posted.class, Chosen.class).forEach(names::checkSealedFields);
+    }
+
+    @Test
+    void a_concrete_sealed_class_is_refused_only_for_a_subclass_with_further_properties() {
+        assertThat(codec.encode(new Sent(List.of(new Parcel())))).contains("grams");
+        assertThat(codec.encode(new Posted(new Postcard(), null, null, null))).contains("grams");
+
+        assertThatThrownBy(() -> codec.encode(new Sent(List.of(new Pallet()))))
+                .hasMessageContaining("Sent.parcels would lose its class");
     }
 }

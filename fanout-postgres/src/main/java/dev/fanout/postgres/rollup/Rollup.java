@@ -5,7 +5,9 @@ import dev.fanout.EntityRef;
 import dev.fanout.Event;
 import dev.fanout.FanoutException;
 import dev.fanout.Outcome;
+import dev.fanout.StartRefusedException;
 import dev.fanout.TransactionalProjection;
+import dev.fanout.internal.store.Totals;
 import dev.fanout.postgres.internal.jdbc.SchemaName;
 import dev.fanout.postgres.internal.jdbc.Statements;
 import dev.fanout.postgres.rollup.internal.Changes;
@@ -19,6 +21,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A projection that counts entities by group and sums an amount for each group. It keeps the totals in the store's
@@ -44,12 +47,12 @@ import java.util.function.Function;
  * <p>To query totals with SQL, use the view {@code rollup_total} in the store's schema. Its columns are {@code rollup},
  * {@code tenant}, {@code group_id}, {@code entities}, {@code amount}, {@code lowest} and {@code highest}.
  *
- * <p>Immutable and thread-safe. Use each rollup for only one child.
+ * <p>Immutable and thread-safe. Use each rollup for only one child. A new child starts with the history, unless it declares a start.
  *
  * <p>A rollup is rebuilt in place. To keep the old totals readable, attach a second rollup under another name and rebuild
  * that.
  */
-public final class Rollup implements TransactionalProjection<Connection> {
+public final class Rollup extends Totals implements TransactionalProjection<Connection> {
 
     /** The default schema of {@code PostgresStore}. */
     private static final String SCHEMA = "fanout";
@@ -59,15 +62,17 @@ public final class Rollup implements TransactionalProjection<Connection> {
     private final String name;
     private final Function<Event, Contribution> contribution;
     private final RollupTables tables;
+    private final boolean namesSchema;
 
-    private Rollup(String name, Function<Event, Contribution> contribution, SchemaName schema) {
+    private Rollup(String name, Function<Event, Contribution> contribution, @Nullable SchemaName schema) {
         this.name = name;
         this.contribution = contribution;
-        this.tables = new RollupTables(name, new Statements(schema));
+        this.tables = new RollupTables(name, new Statements(schema == null ? new SchemaName(SCHEMA) : schema));
+        this.namesSchema = schema != null;
     }
 
     /**
-     * Creates a rollup in the schema {@code fanout}.
+     * Creates a rollup in the schema {@code fanout}. If the store has another, the start is refused until you call {@link #schema}.
      *
      * @param name the name under which its rows are stored, 1 to 127 characters; if the contribution function changes,
      *     use a new name or rebuild
@@ -81,7 +86,7 @@ public final class Rollup implements TransactionalProjection<Connection> {
             throw new IllegalArgumentException("invalid rollup '" + FanoutException.oneLine(name) + "': use 1 to "
                     + MAX_NAME_LENGTH + " characters");
         }
-        return new Rollup(name, Objects.requireNonNull(contribution, "contribution"), new SchemaName(SCHEMA));
+        return new Rollup(name, Objects.requireNonNull(contribution, "contribution"), null);
     }
 
     /**
@@ -93,6 +98,17 @@ public final class Rollup implements TransactionalProjection<Connection> {
      */
     public Rollup schema(String schema) {
         return new Rollup(name, contribution, new SchemaName(schema));
+    }
+
+    @Override
+    protected void checkSchema(String schema) {
+        if (!namesSchema && !schema.equals(SCHEMA)) {
+            throw StartRefusedException.of(
+                    "the rollup '%s' would keep its totals in the schema fanout, where another service may add to them, but the store uses %s."
+                            .formatted(FanoutException.oneLine(name), schema),
+                    "Add .schema(\"%s\") to the rollup. If it has run before, rebuild it, and also rebuild any rollup of this name in the schema fanout"
+                            .formatted(schema));
+        }
     }
 
     @Override

@@ -157,6 +157,7 @@ $$;
 -- Records the event types, and repeats an erasure whose row lacks nodes_checked. The required version keeps out every node that would
 -- drop tombstones.
 -- A deletion that passes holds_only_id keeps its type, payload and revision. Its header fanout-erased is 'kept'.
+-- Any other deletion with a payload becomes a tombstone that has its former type in the header local-fanout-deletion.
 create or replace function ${schema}.erase_entities(
     p_tenants text[], p_types text[], p_ids text[], p_events integer, p_channels text[], out examined integer, out existing integer)
 language plpgsql volatile
@@ -194,9 +195,11 @@ begin
                  where not exists (select from ${schema}.erased_type k where k.entity_type = v_entity.type and k.event_type = t.type);
                 update ${schema}.event v
                    set deleted = true, key = null, span = null, (type, payload, headers, size) = (
-                       select coalesce(k.type, v_entity.type || '.deleted'), coalesce(k.payload, 'null'), coalesce(k.headers, c_headers::jsonb),
-                              pg_catalog.octet_length(coalesce(k.payload::text || k.headers::text, 'null' || c_headers))
-                         from (select) one
+                       select coalesce(k.type, v_entity.type || '.deleted'), coalesce(k.payload, 'null'), coalesce(k.headers, t.headers),
+                              pg_catalog.octet_length(coalesce(k.payload::text || k.headers::text, 'null' || t.headers::text))
+                         from (select c_headers::jsonb || case when v.deleted and v.payload <> 'null'
+                                                               then pg_catalog.jsonb_build_object('local-fanout-deletion', v.type)
+                                                               else '{}' end as headers) t
                          left join (select v.type, v.payload, pg_catalog.jsonb_strip_nulls(pg_catalog.jsonb_build_object(
                                                'fanout-erased', 'kept',
                                                'fanout-revision', substring(v.headers ->> 'fanout-revision', '^[0-9]{1,9}$'),

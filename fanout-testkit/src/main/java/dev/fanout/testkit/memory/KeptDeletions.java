@@ -29,12 +29,17 @@ final class KeptDeletions {
 
     private KeptDeletions() {}
 
-    /** Returns what remains of an event, or nothing if it becomes a tombstone. */
+    /** Returns what remains of a deletion, or nothing if the event becomes a plain tombstone. */
     static Optional<NewEvent> keep(NewEvent event, EntityRef entity) {
         boolean isTombstone = event.type().equals(entity.type() + ".deleted")
                 && event.payload().strip().equals("null");
-        if (!event.deleted() || isTombstone || !holdsOnlyId(event.payload(), entity)) {
+        if (!event.deleted() || isTombstone) {
             return Optional.empty();
+        }
+        if (!holdsOnlyId(event.payload(), entity)) {
+            Map<String, String> marks = Map.of(Erasures.HEADER, "true", Erasures.DELETION_HEADER, event.type());
+            return Optional.of(
+                    new NewEvent(event.id(), entity.type() + ".deleted", "null", marks, true, event.routes()));
         }
         Map<String, String> headers = new HashMap<>(event.headers());
         headers.entrySet()

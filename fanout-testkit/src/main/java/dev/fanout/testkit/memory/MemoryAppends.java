@@ -6,9 +6,13 @@ import dev.fanout.EntityRef;
 import dev.fanout.Work;
 import dev.fanout.internal.store.Appends;
 import dev.fanout.internal.store.Layout;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 
 /** Implements {@link Appends} in memory. */
 final class MemoryAppends implements Appends<MemoryTransaction> {
@@ -69,6 +73,25 @@ final class MemoryAppends implements Appends<MemoryTransaction> {
                     .or(() -> database.entities.row(entity))
                     .map(entityRow -> entityRow.entity(entity, storeConfig.codec()));
         });
+    }
+
+    @Override
+    public Map<String, Set<String>> inDefaultTenant(MemoryTransaction tx, List<EntityRef> entities) {
+        Map<String, Set<String>> found = new HashMap<>();
+        for (EntityRef entity : entities) {
+            EntityRef other = EntityRef.of(entity.type(), entity.id());
+            // Reports every type as present, which only costs the caller further calls.
+            Set<String> ids = found.computeIfAbsent(entity.type(), _ -> new HashSet<>());
+            find(tx, other).filter(stored -> !isErased(stored)).ifPresent(_ -> ids.add(entity.id()));
+        }
+        return found;
+    }
+
+    private boolean isErased(Entity entity) {
+        return nodeConnection.read(() -> database.entities
+                .row(entity.ref())
+                .filter(row -> database.erasures.version(row.no()) == entity.version())
+                .isPresent());
     }
 
     @Override

@@ -75,8 +75,9 @@ final class MemoryAttachments implements Attachments, FilterHistories {
     }
 
     @Override
-    public String currentFilter(String child) {
-        return nodeConnection.read(() -> database.layout.filters.of(child).current());
+    public Current currentFilter(String child) {
+        FilterHistory history = nodeConnection.read(() -> database.layout.filters.of(child));
+        return new Current(history.current(), history.notes());
     }
 
     @Override

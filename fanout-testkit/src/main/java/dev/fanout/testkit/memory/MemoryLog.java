@@ -15,7 +15,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -161,29 +160,20 @@ final class MemoryLog implements Log {
 
     @Override
     public boolean hasUnrouted(
-            StreamPartition partition, long from, long to, Set<String> types, int stream, Instant since) {
-        return hasUnrouted(
-                partition, from, to, event -> types.contains(event.facts().type()), stream, since);
-    }
-
-    @Override
-    public boolean hasUnroutedEntities(
-            StreamPartition partition, long from, long to, Set<String> entityTypes, int stream, Instant since) {
-        return hasUnrouted(
-                partition,
-                from,
-                to,
-                event -> entityTypes.contains(event.entity().type()),
-                stream,
-                since);
-    }
-
-    private boolean hasUnrouted(
-            StreamPartition partition, long from, long to, Predicate<EventRow> selected, int stream, Instant since) {
+            StreamPartition partition,
+            long from,
+            long to,
+            Set<String> types,
+            boolean ofEntities,
+            int stream,
+            Instant since) {
         return nodeConnection.read(() -> database.log.from(partition, from).stream()
                 .takeWhile(row -> row.position() < to)
                 .map(LogTable.LogRow::event)
-                .anyMatch(event -> selected.test(event)
+                .anyMatch(event -> types.contains(
+                                ofEntities
+                                        ? event.entity().type()
+                                        : event.facts().type())
                         && !database.inclusions.has(stream, event)
                         && !event.occurredAt().isBefore(since)));
     }

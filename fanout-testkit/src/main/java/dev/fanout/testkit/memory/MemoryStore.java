@@ -12,6 +12,7 @@ import dev.fanout.internal.store.Lifecycle;
 import dev.fanout.internal.store.Lifecycle.AddedRoute;
 import dev.fanout.internal.store.Platform;
 import dev.fanout.internal.store.Storage;
+import dev.fanout.internal.store.Totals;
 import dev.fanout.postgres.internal.platform.SystemPlatform;
 import java.time.Duration;
 import java.util.List;
@@ -185,7 +186,7 @@ public final class MemoryStore extends Store<MemoryTransaction> {
         }
 
         @Override
-        public void checkMayRun() {
+        public void checkMayRun(List<Totals> totals) {
             nodeConnection.read(database.layout::layout);
         }
 

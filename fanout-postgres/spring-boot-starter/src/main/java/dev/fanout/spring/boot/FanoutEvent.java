@@ -47,7 +47,8 @@ public @interface FanoutEvent {
 
     /**
      * The entity type, such as {@code order}. It selects the streams. The starter declares one for an application that has a {@link FanoutHandler} or only publishes.
-     * The default is the event type if there is an {@link #id}, and otherwise {@code fanout-unordered}.
+     * The default is the event type if there is an {@link #id}, and otherwise {@code fanout-unordered}. The start is refused if
+     * a handler or queue takes two classes with that first default whose types differ only after their last dot.
      *
      * @return the entity type
      */
@@ -71,7 +72,7 @@ public @interface FanoutEvent {
      *
      * <p>Without that method, the classes of one entity type that have an {@link #id} must agree on having a tenant. The starter
      * refuses the start. It refuses only the publication of a class that is outside the application's packages, or that a handler
-     * takes and no code in them constructs.
+     * takes and no code in them constructs. A class that a method takes may omit the property that this expression names, as long as it is not published.
      *
      * @return the expression
      */

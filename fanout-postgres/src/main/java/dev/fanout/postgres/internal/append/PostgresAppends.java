@@ -23,6 +23,7 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -190,6 +191,19 @@ public final class PostgresAppends implements Appends<Connection> {
             return call.results().first(row -> read(entity, row));
         } catch (SQLException e) {
             throw SqlFailures.of("finding " + entity + (SqlFailures.missing(e) ? " (" + missingSchema() + ")" : ""), e);
+        }
+    }
+
+    @Override
+    public Map<String, Set<String>> inDefaultTenant(Connection tx, List<EntityRef> entities) {
+        try (NamedStatement call = storeContext.prepare(tx, "append/find-in-default-tenant")) {
+            call.setTexts("types", entities, EntityRef::type).setTexts("ids", entities, EntityRef::id);
+            return call.results()
+                    .toMap(
+                            row -> row.getString(1),
+                            row -> Set.of((String[]) row.getArray(2).getArray()));
+        } catch (SQLException e) {
+            throw failure(tx, "reading the default tenant", e);
         }
     }
 

@@ -161,17 +161,6 @@ public record PostgresLog(StoreContext storeContext) implements Log {
 
     @Override
     public boolean hasUnrouted(
-            StreamPartition partition, long from, long to, Set<String> types, int stream, Instant since) {
-        return hasUnrouted(partition, from, to, types, false, stream, since);
-    }
-
-    @Override
-    public boolean hasUnroutedEntities(
-            StreamPartition partition, long from, long to, Set<String> entityTypes, int stream, Instant since) {
-        return hasUnrouted(partition, from, to, entityTypes, true, stream, since);
-    }
-
-    private boolean hasUnrouted(
             StreamPartition partition,
             long from,
             long to,

@@ -31,10 +31,12 @@ public record PostgresFilterHistories(StoreContext storeContext) implements Filt
     }
 
     @Override
-    public String currentFilter(String child) {
+    public Current currentFilter(String child) {
         return storeContext.call("reading the filter of " + child, "topology/read-current-filter", call -> {
             call.set("child", child);
-            return call.queryFirst(row -> row.getString(1)).orElse("");
+            return call.queryFirst(row -> new Current(
+                            row.getString(1), Set.of((String[]) row.getArray(2).getArray())))
+                    .orElse(new Current("", Set.of()));
         });
     }
 

@@ -1,3 +1,3 @@
--- Reads the attachments that declare an order across entities.
+-- Reads the attachments that need an order across entities.
 -- Reads: attachment (small, full scan) · Locks: nothing
 select a.no from ${schema}.attachment a where a.keeps_order

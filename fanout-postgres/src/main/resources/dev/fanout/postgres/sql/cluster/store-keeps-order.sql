@@ -1,4 +1,4 @@
--- Stores which of a node's children declare an order across entities. Writes only what differs, and leaves a locked row to the next call.
+-- Stores which of a node's children declare an order across entities, or are known to join. Writes only what differs, and leaves a locked row to the next call.
 -- Writes: attachment (small, full scan) · Locks: the changed rows, without waiting
 update ${schema}.attachment a
    set keeps_order = not a.keeps_order

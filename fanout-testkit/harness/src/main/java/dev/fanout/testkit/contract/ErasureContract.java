@@ -11,6 +11,7 @@ import dev.fanout.InstanceSpec;
 import dev.fanout.ParkedEntity;
 import dev.fanout.Queue;
 import dev.fanout.Status;
+import dev.fanout.Work;
 import dev.fanout.internal.store.Appends.NewEvent;
 import dev.fanout.internal.store.Blocks;
 import dev.fanout.internal.store.Blocks.Block;
@@ -175,6 +176,35 @@ abstract class ErasureContract<T> extends QueueFixture<T> {
         assertThat(store.log().event(A, 6).map(Event::headers))
                 .contains(Map.of(
                         Erasures.HEADER, Erasures.KEPT, "fanout-revision", "2", "fanout-revision-of", "asset.closed"));
+    }
+
+    @Test
+    void a_deletion_with_further_values_becomes_a_tombstone_that_names_its_type() throws Exception {
+        appended(AppendBuilder.to("a").event(closed("{\"reason\": \"moved\"}", Map.of("user", "ada"))));
+        long version = store.appends()
+                .inTransaction(tx -> store.appends().find(tx, A))
+                .orElseThrow()
+                .version();
+
+        erasures.erase(List.of(A));
+
+        Event tombstone = store.log().event(A, version).orElseThrow();
+        assertThat(tombstone.headers())
+                .isEqualTo(Map.of(Erasures.HEADER, "true", Erasures.DELETION_HEADER, "asset.closed"));
+        assertThat(tombstone.payload().json()).isEqualTo("null");
+        assertThat(tombstone.withoutLocalHeaders().headers()).containsOnlyKeys(Erasures.HEADER);
+    }
+
+    @Test
+    void an_erased_entity_of_the_default_tenant_is_not_found_for_another_tenant() throws Exception {
+        List<EntityRef> asked =
+                List.of(new EntityRef("acme", A.type(), A.id()), new EntityRef("acme", A.type(), "unknown"));
+        Work<T, Map<String, Set<String>>> find = tx -> store.appends().inDefaultTenant(tx, asked);
+        assertThat(store.appends().inTransaction(find)).isEqualTo(Map.of(A.type(), Set.of(A.id())));
+
+        erasures.erase(List.of(A));
+
+        assertThat(store.appends().inTransaction(find)).isEqualTo(Map.of(A.type(), Set.of()));
     }
 
     private static List<String> json(String... documents) {

@@ -66,12 +66,14 @@ abstract class LogProbeContract<T> extends AttachmentFixture<T> {
         Instant at = last.event().occurredAt();
         int own = assets(0).stream();
 
-        assertThat(probes.hasUnrouted(assets(0), 2, 3, types, own + 1, at)).isTrue();
-        assertThat(probes.hasUnrouted(assets(0), 2, 3, types, own, at)).isFalse();
-        assertThat(probes.hasUnrouted(assets(0), 2, 2, types, own + 1, at)).isFalse();
-        assertThat(probes.hasUnrouted(assets(0), 2, 3, Set.of("other"), own + 1, at))
+        assertThat(probes.hasUnrouted(assets(0), 2, 3, types, false, own + 1, at))
+                .isTrue();
+        assertThat(probes.hasUnrouted(assets(0), 2, 3, types, false, own, at)).isFalse();
+        assertThat(probes.hasUnrouted(assets(0), 2, 2, types, false, own + 1, at))
                 .isFalse();
-        assertThat(probes.hasUnrouted(assets(0), 2, 3, types, own + 1, at.plusMillis(1)))
+        assertThat(probes.hasUnrouted(assets(0), 2, 3, Set.of("other"), false, own + 1, at))
+                .isFalse();
+        assertThat(probes.hasUnrouted(assets(0), 2, 3, types, false, own + 1, at.plusMillis(1)))
                 .isFalse();
     }
 }

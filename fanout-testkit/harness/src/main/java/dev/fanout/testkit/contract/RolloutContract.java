@@ -42,7 +42,7 @@ abstract class RolloutContract<T> extends AttachmentFixture<T> {
                         new FilterHistory(
                                 FIRST, List.of("", FIRST, SECOND), Set.of(), Set.of(FIRST, SECOND), Set.of())));
         assertThat(List.of("search", "table", "unknown"))
-                .map(histories()::currentFilter)
+                .map(child -> histories().currentFilter(child).filter())
                 .containsExactly(FIRST, "", "");
     }
 

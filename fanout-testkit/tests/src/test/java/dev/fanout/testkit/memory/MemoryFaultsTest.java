@@ -151,7 +151,7 @@ class MemoryFaultsTest {
                 () -> Storage.of(store).leases().beat(node),
                 () -> Storage.of(store).attachments().all(),
                 () -> Storage.of(store).retention().now(),
-                Storage.of(store).lifecycle()::checkMayRun);
+                () -> Storage.of(store).lifecycle().checkMayRun(List.of()));
         assertThat(calls).allSatisfy(call -> assertThatThrownBy(call).isInstanceOf(StoreUnavailableException.class));
         database.restart();
         assertThat(Storage.of(store).leases().beat(node)).isTrue();

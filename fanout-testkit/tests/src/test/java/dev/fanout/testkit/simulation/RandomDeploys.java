@@ -167,16 +167,9 @@ public final class RandomDeploys implements LongFunction<Optional<String>> {
         }
 
         private void checkDelivered(Release release, Release.Handler handler, Published event) {
-            // A publisher's declared stream may be unknown to another service. The status reports that for a handler,
-            // but not
-            // for a queue, as silent-faults.md says.
+            // A publisher's declared stream may be unknown to another service. The status then reports that.
             boolean isForeign = !streams.get(event.service()).equals(streams.get(release.service()))
                     && streams.get(event.service()).matches(".*entities=\\S*" + event.type() + ".*");
-            if (isForeign
-                    && handler.is("queue")
-                    && streams.get(release.service()).contains("entities=")) {
-                return;
-            }
             for (int second = 0; second < 60 && violated.isEmpty(); second++) {
                 if (deployments.awaitReceived(handler.name(), event, Duration.ofSeconds(1))) {
                     delivered++;

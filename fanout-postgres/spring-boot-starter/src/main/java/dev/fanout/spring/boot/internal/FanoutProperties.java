@@ -19,6 +19,8 @@ import org.springframework.util.unit.DataSize;
  * @param appendOnly Whether this process only appends. It then runs no relay, projection or annotated queue consumer.
  * @param publish Whether a published event is appended at once, or with the others of its transaction just before the commit.
  * @param mdcKeys MDC keys whose values are stored with each event as headers, and restored around each call of a handler.
+ * @param splitEntityTypes Entity types whose ids may exist both in the default tenant and in the current one. For any other type,
+ *     a publication that would create the second entity throws.
  * @param streams Streams by name. Each has entities, partitions, partitioner, lane and retention.
  * @param documents Document definitions by name. Each has a view or a query, and tables. Requires fanout-documents.
  * @param audits Audits by the name of a projection or of an Audit bean. Any of its properties turns a projection's audit on.
@@ -66,6 +68,7 @@ public record FanoutProperties(
         @DefaultValue("false") boolean appendOnly,
         @DefaultValue("immediate") Publish publish,
         @DefaultValue List<String> mdcKeys,
+        @DefaultValue List<String> splitEntityTypes,
         @DefaultValue Map<String, Stream> streams,
         @DefaultValue Map<String, Document> documents,
         @DefaultValue Map<String, Audit> audits,

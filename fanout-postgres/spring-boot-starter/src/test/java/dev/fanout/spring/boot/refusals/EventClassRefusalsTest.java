@@ -17,6 +17,8 @@ import com.example.eventclasses.inherited.InheritingEvents.Reviewed;
 import com.example.eventclasses.misspelled.MisspelledEvents;
 import com.example.eventclasses.published.PublishedEvents;
 import com.example.eventclasses.read.ReadEvents;
+import com.example.readsnotenant.ReaderWithoutTenant;
+import com.example.sealedfield.SealedEvents;
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import dev.fanout.Codec;
@@ -85,7 +87,9 @@ class EventClassRefusalsTest {
 
     @Test
     void the_expressions_of_a_class_that_a_handler_takes_are_checked_too() {
-        assertRefused(runner(TakesBadTenant.class), "BadTenant", "no property shopp");
+        runner(TakesBadTenant.class)
+                .run(context -> assertThatThrownBy(() -> publish(context, new BadTenant("1", "north")))
+                        .hasMessageContainingAll("BadTenant", "no property shopp"));
         assertRefused(runner(TakesBadSyntax.class), "BadSyntax", "not a SpEL expression");
     }
 
@@ -358,5 +362,19 @@ class EventClassRefusalsTest {
 
     private static void awaitReceived(Class<?>... expected) {
         await().atMost(TIMEOUT).untilAsserted(() -> assertThat(RECEIVED).containsExactly(expected));
+    }
+
+    @Test
+    void a_readers_class_may_omit_its_tenant_although_the_application_constructs_it() {
+        runner(ReaderWithoutTenant.class).run(context -> {
+            assertThat(context).hasNotFailed();
+            assertThatThrownBy(() -> publish(context, ReaderWithoutTenant.sample()))
+                    .hasMessageContaining("no property shop");
+        });
+    }
+
+    @Test
+    void an_optional_sealed_field_of_a_scanned_class_is_refused_at_the_start() {
+        assertRefused(runner(SealedEvents.class), "Placed.discount would lose its class", "@JsonTypeInfo");
     }
 }

@@ -311,7 +311,7 @@ class FlywayCallbackTest {
                 .migration(MigrationMode.VALIDATE)
                 .build()) {
             Shop shop = new Shop(store);
-            Storage.of(store).lifecycle().checkMayRun();
+            Storage.of(store).lifecycle().checkMayRun(List.of());
             Storage.of(store).appends().inTransaction(tx -> shop.append(tx, "2", "asset.renamed"));
         } catch (RuntimeException e) {
             throw e;

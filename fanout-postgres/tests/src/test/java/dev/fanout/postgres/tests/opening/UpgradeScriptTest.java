@@ -142,7 +142,7 @@ class UpgradeScriptTest {
                 .migration(mode)
                 .build()) {
             Storage.of(store).lifecycle().open(Shop.declaration(Shop.ASSETS));
-            Storage.of(store).lifecycle().checkMayRun();
+            Storage.of(store).lifecycle().checkMayRun(List.of());
         }
     }
 }

@@ -4,6 +4,7 @@ package dev.fanout.spring.boot.internal.append;
 import dev.fanout.Append;
 import dev.fanout.DeliveryContext;
 import dev.fanout.EntityRef;
+import dev.fanout.internal.bridge.EngineAccess;
 import dev.fanout.internal.plan.Application;
 import dev.fanout.internal.store.History;
 import dev.fanout.spring.boot.FanoutEvent;
@@ -54,11 +55,16 @@ public final class EventMapping {
 
     /** Parses the annotation of a concrete class, and throws if one of its expressions is invalid. */
     public EventMapping(Class<?> eventClass, EventTenants tenants) {
+        this(eventClass, tenants, true);
+    }
+
+    /** Without {@code publishes}, the class may lack the property that names its tenant. */
+    public EventMapping(Class<?> eventClass, EventTenants tenants, boolean publishes) {
         this.eventClass = eventClass;
         this.tenants = tenants;
         this.annotation = Objects.requireNonNull(annotationOf(eventClass));
-        this.id = annotation.id().isEmpty() ? null : parse("id", annotation.id());
-        this.tenant = annotation.tenant().isEmpty() ? null : parse("tenant", annotation.tenant());
+        this.id = annotation.id().isEmpty() ? null : parse("id", annotation.id(), true);
+        this.tenant = annotation.tenant().isEmpty() ? null : parse("tenant", annotation.tenant(), publishes);
         scope.setBeanResolver((on, name) -> new BeanFactoryResolver(tenants.beans.obtain()).resolve(on, name));
         tenants.register(eventClass.getName(), annotation);
     }
@@ -106,6 +112,9 @@ public final class EventMapping {
         String tenantName = tenant == null ? impliedTenant() : evaluate("tenant", tenant, event);
         try {
             Append append = Append.to(new EntityRef(tenantName, entityType(annotation), entityId));
+            if (tenant == null && id != null && tenants.maySplit(append.entity())) {
+                append = EngineAccess.withContextTenant(append);
+            }
             return annotation.deleted()
                     ? append.deleted(annotation.type(), event)
                     : append.event(annotation.type(), event);
@@ -130,9 +139,9 @@ public final class EventMapping {
                         null));
     }
 
-    private Expression parse(String attribute, String source) {
+    private Expression parse(String attribute, String source, boolean needsProperty) {
         String name = source.split("[.?]", 2)[0].strip(); // also the start of order.id, or of shop ?: 'default'
-        if (name.matches("(?U)\\p{L}\\w*") && !new Accessor().has(eventClass, name)) {
+        if (needsProperty && name.matches("(?U)\\p{L}\\w*") && !new Accessor().has(eventClass, name)) {
             String what = attribute + " = \"" + source + "\" cannot be evaluated, because the class has no property ";
             throw invalid(what + name + PROPERTIES, null);
         }

@@ -2,10 +2,13 @@
 package dev.fanout.spring.boot.internal.append;
 
 import dev.fanout.DeliveryContext;
+import dev.fanout.EntityRef;
 import dev.fanout.Fanout;
 import dev.fanout.internal.bridge.EngineAccess;
 import dev.fanout.internal.call.ContextTenant;
 import dev.fanout.spring.boot.FanoutEvent;
+import dev.fanout.spring.boot.internal.FanoutProperties;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
@@ -22,6 +25,8 @@ public final class EventTenants {
 
     private final SingletonSupplier<Optional<DeliveryContext>> context;
 
+    private final SingletonSupplier<List<String>> splitTypes;
+
     /** For each entity type, the name of a class with an id that names its tenant. */
     private final Map<String, String> classesWithTenant = new ConcurrentHashMap<>();
 
@@ -34,6 +39,9 @@ public final class EventTenants {
     public EventTenants(Supplier<? extends BeanFactory> beans) {
         this.beans = SingletonSupplier.of(beans::get);
         context = SingletonSupplier.of(() -> find(this.beans.obtain()));
+        splitTypes = SingletonSupplier.of(() -> this.beans.obtain().getBeanProvider(FanoutProperties.class).stream()
+                .flatMap(properties -> properties.splitEntityTypes().stream())
+                .toList());
     }
 
     /** A customizer or the application's own engine may have a context that is not a bean. */
@@ -50,12 +58,24 @@ public final class EventTenants {
 
     /** Returns the application's context if it implements {@link DeliveryContext#currentTenant}. */
     public Optional<DeliveryContext> context() {
+        var _ = splitTypes.obtain(); // a publication during the shutdown could not look up the bean
         return context.obtain();
+    }
+
+    /** Returns whether an entity of the context's tenant needs the check that the default tenant has none with its type and id. */
+    boolean maySplit(EntityRef entity) {
+        return !entity.tenant().equals(EntityRef.DEFAULT_TENANT)
+                && !splitTypes.obtain().contains(entity.type());
+    }
+
+    /** Returns whether a class says that it belongs to the default tenant. */
+    public static boolean isShared(FanoutEvent event) {
+        return event.tenant().strip().matches("'default'|\"default\"");
     }
 
     /** Records a class for {@link #disagreement}. The literal {@code 'default'} agrees with every class. */
     public void register(String className, FanoutEvent event) {
-        if (!event.id().isEmpty() && !event.tenant().strip().matches("|'default'|\"default\"")) {
+        if (!event.id().isEmpty() && !event.tenant().isBlank() && !isShared(event)) {
             classesWithTenant.putIfAbsent(EventMapping.entityType(event), className);
         }
     }

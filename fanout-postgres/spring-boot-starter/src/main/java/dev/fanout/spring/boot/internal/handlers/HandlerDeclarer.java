@@ -9,6 +9,8 @@ import dev.fanout.FanoutBuilder;
 import dev.fanout.FanoutListener;
 import dev.fanout.StartRefusedException;
 import dev.fanout.internal.bridge.EngineAccess;
+import dev.fanout.internal.bridge.HandlerDeclarations;
+import dev.fanout.internal.bridge.Schedules;
 import dev.fanout.internal.plan.Application;
 import dev.fanout.internal.plan.StoredLayout;
 import dev.fanout.internal.plan.StreamPlan;
@@ -16,9 +18,11 @@ import dev.fanout.internal.plan.StreamPlanner;
 import dev.fanout.internal.problem.MisspelledTypes;
 import dev.fanout.internal.schedule.Scheduler;
 import dev.fanout.spring.boot.FanoutCustomizer;
+import dev.fanout.spring.boot.FanoutEvent;
 import dev.fanout.spring.boot.internal.FanoutProperties;
 import dev.fanout.spring.boot.internal.SinkProperties;
 import dev.fanout.spring.boot.internal.append.EventMapping;
+import dev.fanout.spring.boot.internal.append.EventTenants;
 import dev.fanout.spring.boot.internal.handlers.bean.DeclaredBean;
 import dev.fanout.spring.boot.internal.handlers.bean.DeclaredReader;
 import dev.fanout.spring.boot.internal.handlers.bean.EventClasses;
@@ -38,6 +42,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.context.support.DefaultLifecycleProcessor;
@@ -73,6 +78,9 @@ public final class HandlerDeclarer implements FanoutCustomizer {
 
     @Override
     public void customize(FanoutBuilder<Connection> builder) {
+        registry.forEachChild(ImpliedEntities::check);
+        EngineAccess.of(builder).sharedEntities(sharedEntities());
+        EngineAccess.of(builder).publishes(type -> EventClasses.isConstructed(type.getName(), factory, resources));
         Map<String, DeclaredBean> owners = new HashMap<>();
         AuditDefinitions definitions = new AuditDefinitions(factory);
         RateDefinitions rates = new RateDefinitions(factory.getBean(FanoutProperties.class), registry.consumers());
@@ -100,6 +108,9 @@ public final class HandlerDeclarer implements FanoutCustomizer {
             consumer.methods().declarePayloads(EngineAccess.of(builder), queue, id);
             if (consumer.queue().stream() != null && queues.add(queue)) {
                 declare(builder, consumer.bean(), rates.queue(consumer.queue()), owners);
+                if (!consumer.annotation().value().isEmpty()) {
+                    name(builder, queue, consumer.bean());
+                }
             } else if (consumer.declaresQueue() && queues.add(queue)) {
                 inferring.put(consumer.reader(registry.consumers(), resources), rates.queue(consumer.queue()));
             }
@@ -113,7 +124,32 @@ public final class HandlerDeclarer implements FanoutCustomizer {
         if (!registry.schedules().isEmpty()) {
             Scheduler.declareQueue(builder);
         }
+        registry.schedules().forEach(one -> name(builder, Schedules.QUEUE + "/" + one.name(), one.bean()));
         declared = true;
+    }
+
+    private void name(FanoutBuilder<Connection> builder, String name, DeclaredBean bean) {
+        var handler = new HandlerDeclarations.Handler(name, List.of(bean.type().getName()), Set.of());
+        EngineAccess.of(builder).named(applicationName(), handler);
+    }
+
+    /** A process that only appends runs nothing under its handlers' names. */
+    private String applicationName() {
+        return factory.getBean(FanoutProperties.class).appendOnly()
+                ? ""
+                : properties.getProperty("spring.application.name", "");
+    }
+
+    /** Returns the entity types whose classes all say that they belong to the default tenant. */
+    private Set<String> sharedEntities() {
+        Map<String, Boolean> shared = new HashMap<>();
+        Stream<FanoutEvent> taken =
+                registry.takenClasses().stream().flatMap(type -> Stream.ofNullable(EventMapping.annotationOf(type)));
+        Stream.concat(EventClasses.annotations(factory, resources).values().stream(), taken)
+                .forEach(one ->
+                        shared.merge(EventMapping.entityType(one), EventTenants.isShared(one), Boolean::logicalAnd));
+        shared.values().removeIf(all -> !all);
+        return shared.keySet();
     }
 
     /**
@@ -144,7 +180,7 @@ public final class HandlerDeclarer implements FanoutCustomizer {
                 .filter(one -> one.stream().isEmpty())
                 .forEach(one -> subscribers.put(one, describe(one)));
         Application application = new Application(
-                properties.getProperty("spring.application.name", ""),
+                applicationName(),
                 children.keySet().stream().map(DeclaredReader::reader).toList(),
                 List.copyOf(subscribers.values()),
                 Set.copyOf(owners.keySet()),

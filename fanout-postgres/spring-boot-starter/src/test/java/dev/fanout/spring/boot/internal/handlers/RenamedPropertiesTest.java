@@ -14,6 +14,7 @@ import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import com.zaxxer.hikari.HikariDataSource;
+import dev.fanout.Append;
 import dev.fanout.Rebuilds;
 import dev.fanout.StartRefusedException;
 import dev.fanout.Upcaster;
@@ -409,8 +410,18 @@ class RenamedPropertiesTest {
         return release.withBean(Upcaster.class, () -> Upcaster.ofMap(type, 1, _ -> {}));
     }
 
+    /** Stores events with the old and the new names, so that only the stored sets decide. */
     private static void starts(ApplicationContextRunner release) {
-        release.run(context -> assertThat(context).hasNotFailed());
+        release.run(context -> {
+            assertThat(context).hasNotFailed();
+            for (Object payload : List.of(new Both("1", "tea", "for you"), new Product("1", "tea"))) {
+                engine(context)
+                        .awaitApplied(
+                                Applications.append(
+                                        context, Append.to("order", "1").event(TYPE, payload)),
+                                TIMEOUT);
+            }
+        });
     }
 
     private static String refusal(ApplicationContextRunner release) {

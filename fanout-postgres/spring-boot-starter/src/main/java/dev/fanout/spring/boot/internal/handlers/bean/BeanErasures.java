@@ -50,10 +50,8 @@ public final class BeanErasures {
     /** Connects the reporters to the engine, and ends the problems that a new method has fixed. */
     public static void start(Fanout<?> engine, List<BeanErasures> all) {
         all.forEach(one -> one.fanout = engine);
-        // A method does not remove what was skipped, so only a rebuild ends a read model's problem.
-        List<BeanErasures> fixable = all.stream()
-                .filter(one -> !one.isReadModel && one.methods.mayHandleTombstones())
-                .toList();
+        List<BeanErasures> fixable =
+                all.stream().filter(one -> one.methods.mayHandleTombstones()).toList();
         if (!fixable.isEmpty()) {
             resolve(engine, fixable);
         }
@@ -76,14 +74,17 @@ public final class BeanErasures {
     }
 
     private boolean handles(Problem problem) {
-        String subject = problem.subject();
-        return subject.startsWith(child + ":")
+        String subject = problem.subject().replaceFirst(SkippedErasures.FAILING + "$", "");
+        // A method does not remove what was skipped, so only a rebuild ends that problem of a read model.
+        return !(isReadModel && subject.equals(problem.subject()))
+                && subject.startsWith(child + ":")
                 && subject.endsWith(".deleted")
                 && methods.handlesErasures(subject.substring(child.length() + 1, subject.lastIndexOf('.')));
     }
 
     /**
-     * Reports the event if it is an erasure that no method takes. Throws if that fails, so that the event is delivered again.
+     * Reports the event if it is an erasure that no method takes. Throws if that fails, or if it has replaced a deletion that a
+     * method takes, so that the event is delivered again.
      *
      * @return whether it is such an erasure
      */
@@ -94,6 +95,7 @@ public final class BeanErasures {
         Fanout<?> engine = fanout;
         String type = event.type();
         if (engine != null) {
+            problems.failIfDeletion(engine, event, methods::handles, addMethod(type));
             String lack = methods.handles(type) ? "only a method that needs a payload" : "no method";
             problems.report(engine, type, bean + " of '" + child + "' had " + lack, remedy(type));
         }
@@ -105,15 +107,18 @@ public final class BeanErasures {
         String then = hasTables
                 ? "run " + rebuild + " --accept-fewer-rows`, or under row security " + rebuild + " --in-place`"
                 : isReadModel ? "run " + rebuild + "`" : "delete the data erased so far";
+        return addMethod(type) + ". Then " + then;
+    }
+
+    private String addMethod(String type) {
         if (methods.handles(type)) {
-            return "Add an Event parameter (List<Event> for lists), and delete the data if event.erased(). Then "
-                    + then;
+            return "Add an Event parameter (List<Event> for lists), and delete the data if event.erased()";
         }
         String annotation = methods.uses(FanoutConsumer.class) ? "@FanoutConsumer" : "@FanoutHandler";
         return (methods.uses(OnEvent.class)
                         ? "Give the bean an @OnEvent(\"" + type + "\") method"
                         : "Give the bean a " + annotation + "(\"" + child.split("/", 2)[0]
                                 + "\") method for that type (only the id, same @Transactional)")
-                + " that deletes the data, unless it has one. Then " + then;
+                + " that deletes the data, unless it has one";
     }
 }

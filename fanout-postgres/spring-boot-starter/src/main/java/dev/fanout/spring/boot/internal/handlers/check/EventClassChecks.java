@@ -3,6 +3,7 @@ package dev.fanout.spring.boot.internal.handlers.check;
 
 import dev.fanout.Append;
 import dev.fanout.Codec;
+import dev.fanout.CodecException;
 import dev.fanout.Fanout;
 import dev.fanout.StartRefusedException;
 import dev.fanout.internal.json.PropertyNames;
@@ -17,6 +18,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfigurationPackages;
 import org.springframework.core.io.ResourceLoader;
@@ -24,7 +28,22 @@ import org.springframework.dao.InvalidDataAccessApiUsageException;
 import org.springframework.util.ClassUtils;
 
 /** Checks the application's event classes against its readers and its tenants. */
-record EventClassChecks(HandlerDeclarer declarer, ConfigurableListableBeanFactory factory, ResourceLoader resources) {
+record EventClassChecks(
+        HandlerDeclarer declarer, ConfigurableListableBeanFactory factory, ResourceLoader resources, Set<String> read) {
+
+    EventClassChecks(HandlerDeclarer declarer, ConfigurableListableBeanFactory factory, ResourceLoader resources) {
+        this(
+                declarer,
+                factory,
+                resources,
+                Stream.concat(
+                                declarer.registry().takenClasses().stream(),
+                                declarer.registry()
+                                        .subscribers()
+                                        .flatMap(one -> Stream.of(one.method().getParameterTypes())))
+                        .map(Class::getName)
+                        .collect(Collectors.toSet()));
+    }
 
     void check(PublishedEventListener listener) {
         checkTenants(listener.tenants());
@@ -45,17 +64,20 @@ record EventClassChecks(HandlerDeclarer declarer, ConfigurableListableBeanFactor
             for (Class<?> type : found) {
                 checkExpressions(type);
                 checkSubclass(type, codec, false);
+                if (codec instanceof PropertyNames json) {
+                    json.checkSealedFields(type);
+                }
             }
-        } catch (InvalidDataAccessApiUsageException invalid) {
+        } catch (InvalidDataAccessApiUsageException | CodecException invalid) {
             throw new StartRefusedException(String.valueOf(invalid.getMessage()));
         }
         listener.checkClassesWith(type -> checkSubclass(ClassUtils.getUserClass(type), codec, true));
     }
 
-    /** A reader's class may omit the property that its {@code id} or {@code tenant} names, because only a publication reads it. */
+    /** Only a publication reads the properties that {@code id} and {@code tenant} name. So a reader's class may omit the tenant, and the id unless the application constructs it. */
     private void checkExpressions(Class<?> type) {
         try {
-            var _ = new EventMapping(type, new EventTenants(() -> factory));
+            var _ = new EventMapping(type, new EventTenants(() -> factory), !isRead(type.getName()));
         } catch (InvalidDataAccessApiUsageException invalid) {
             // The scan for constructor calls covers only the application's packages.
             if (!AutoConfigurationPackages.has(factory) || !isOnlyRead(type.getName())) {
@@ -113,7 +135,10 @@ record EventClassChecks(HandlerDeclarer declarer, ConfigurableListableBeanFactor
 
     /** If the application creates such an event by reflection, its publication is refused instead of the start. */
     private boolean isOnlyRead(String eventClass) {
-        return declarer.registry().takenClasses().stream().map(Class::getName).anyMatch(eventClass::equals)
-                && !EventClasses.isConstructed(eventClass, factory, resources);
+        return isRead(eventClass) && !EventClasses.isConstructed(eventClass, factory, resources);
+    }
+
+    private boolean isRead(String eventClass) {
+        return read.contains(eventClass);
     }
 }

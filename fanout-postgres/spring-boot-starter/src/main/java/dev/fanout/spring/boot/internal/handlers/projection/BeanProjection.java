@@ -15,6 +15,7 @@ import dev.fanout.internal.handler.SeparateCommits;
 import dev.fanout.internal.handler.TypeRouting;
 import dev.fanout.internal.ownership.ManagedStore;
 import dev.fanout.internal.store.ProjectionAdapter;
+import dev.fanout.internal.store.Totals;
 import dev.fanout.spring.boot.internal.handlers.bean.BeanErasures;
 import dev.fanout.spring.boot.internal.handlers.bean.DeclaredBean;
 import dev.fanout.spring.boot.internal.handlers.bean.EventRoutes;
@@ -155,6 +156,11 @@ public sealed class BeanProjection
     @Override
     public final boolean canReset() {
         return target().canReset();
+    }
+
+    @Override
+    public final Optional<Supplier<Totals>> totals() {
+        return Totals.class.isAssignableFrom(type) ? Optional.of(() -> (Totals) delegate()) : Optional.empty();
     }
 
     @Override

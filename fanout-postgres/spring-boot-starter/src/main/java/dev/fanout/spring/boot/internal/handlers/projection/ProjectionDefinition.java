@@ -68,7 +68,9 @@ public record ProjectionDefinition(
     /** Returns whether the projection is a read model. A {@code reset()} method does not tell, because a broker's sink has one too. */
     public boolean impliesHistory() {
         ConfiguredSink sink = bean.sink();
-        return (projection.methods().canReset() || Generations.class.isAssignableFrom(bean.type()))
+        return (projection.methods().canReset()
+                        || projection.totals().isPresent()
+                        || Generations.class.isAssignableFrom(bean.type()))
                 && (sink == null || !sink.declaresStart());
     }
 
