@@ -239,7 +239,7 @@ class HandlerExamplesTest {
     static class Declarations {
         // snippet: projections-rollup
         @Bean
-        @FanoutProjection(name = "revenue", stream = "orders")
+        @FanoutProjection(name = "revenue", stream = "order")
         Rollup revenue() {
             return Rollup.named("revenue", event -> {
                 if (!event.type().equals("order.placed")) {
@@ -257,7 +257,7 @@ class HandlerExamplesTest {
             Filter placed = Filter.type("order.placed");
             return builder -> {
                 builder.stream("placed", s -> s.partitions(16));
-                builder.child("orders-to-placed", c -> c.of("orders").filter(placed).stream("placed"));
+                builder.child("orders-to-placed", c -> c.of("order").filter(placed).stream("placed"));
             };
         }
         // end
@@ -266,8 +266,8 @@ class HandlerExamplesTest {
     @Test
     void projections_reject_an_older_version_keep_totals_and_forward_events() {
         database.execute("insert into order_report values ('7', 1, 5)");
-        try (var application =
-                application(OrderReport.class, Declarations.class).run(ORDERS)) {
+        try (var application = application(OrderReport.class, Declarations.class)
+                .run(ORDERS, "--fanout.streams.order.entities=order")) {
             publish(application, ADA, new OrderPlaced("9", "ada", 2));
             drain(application);
 
