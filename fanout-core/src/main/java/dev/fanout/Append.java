@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout;
 
-import dev.fanout.internal.bridge.TenantSource;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -40,6 +39,13 @@ public final class Append {
     private final Set<String> streams;
     private final boolean historyOnly;
     private final TenantSource tenantSource;
+
+    /** Says whether the caller has named the tenant, has omitted it, or has taken it from the thread's context. */
+    enum TenantSource {
+        NAMED,
+        OMITTED,
+        CONTEXT
+    }
 
     /**
      * A JSON document, given either as text or as an object to encode.

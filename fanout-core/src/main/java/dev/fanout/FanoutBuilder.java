@@ -5,7 +5,6 @@ import dev.fanout.internal.admin.DefaultRebuilds;
 import dev.fanout.internal.admin.EngineInternals;
 import dev.fanout.internal.bridge.EngineAccess;
 import dev.fanout.internal.bridge.FilterSet;
-import dev.fanout.internal.bridge.TenantSource;
 import dev.fanout.internal.engine.EngineBuilder;
 import dev.fanout.internal.store.Storage;
 import java.util.Objects;
@@ -48,13 +47,18 @@ public final class FanoutBuilder<T> {
             }
 
             @Override
-            public TenantSource tenantSource(Append append) {
-                return append.tenantSource();
+            public boolean omitsTenant(Append append) {
+                return append.tenantSource() == Append.TenantSource.OMITTED;
             }
 
             @Override
-            public Append with(Append append, TenantSource source) {
-                return append.with(source);
+            public boolean hasContextTenant(Append append) {
+                return append.tenantSource() == Append.TenantSource.CONTEXT;
+            }
+
+            @Override
+            public Append withContextTenant(Append append) {
+                return append.with(Append.TenantSource.CONTEXT);
             }
 
             @Override

@@ -7,7 +7,6 @@ import dev.fanout.DeliveryContext;
 import dev.fanout.EntityRef;
 import dev.fanout.FanoutException;
 import dev.fanout.internal.bridge.EngineAccess;
-import dev.fanout.internal.bridge.TenantSource;
 import dev.fanout.internal.store.Appends;
 import dev.fanout.internal.store.Storage;
 import java.time.Duration;
@@ -41,7 +40,7 @@ public final class TenantGuard<T> {
     /** Refuses an append that names no tenant while another than the default one is current. */
     public void checkNamed(Append append) {
         EntityRef entity = append.entity();
-        if (EngineAccess.tenantSource(append) == TenantSource.OMITTED && !sharedTypes.contains(entity.type())) {
+        if (EngineAccess.omitsTenant(append) && !sharedTypes.contains(entity.type())) {
             String current = currentTenant();
             if (!current.equals(EntityRef.DEFAULT_TENANT)) {
                 throw new AppendRefusedException("""
@@ -83,7 +82,7 @@ public final class TenantGuard<T> {
 
     /** As {@link #checkWritten}, for the append of a timer. */
     public void checkScheduled(T tx, Append append) {
-        if (EngineAccess.tenantSource(append) == TenantSource.CONTEXT) {
+        if (EngineAccess.hasContextTenant(append)) {
             findInDefaultTenant(tx, List.of(append.entity())).stream()
                     .filter(entity -> store.appends().find(tx, entity).isEmpty())
                     .forEach(TenantGuard::refuse);

@@ -57,9 +57,11 @@ public final class EngineAccess {
         /** Implements {@link EngineAccess#moved}. */
         <T> ChildSpec<T> moved(ChildSpec<T> child, String stream);
 
-        TenantSource tenantSource(Append append);
+        boolean omitsTenant(Append append);
 
-        Append with(Append append, TenantSource source);
+        boolean hasContextTenant(Append append);
+
+        Append withContextTenant(Append append);
 
         /** Returns the payload {@code null} with the codec of another. */
         Payload nullPayload(Payload other);
@@ -207,14 +209,19 @@ public final class EngineAccess {
         return Objects.requireNonNull(bridge).newFilterSet();
     }
 
-    public static TenantSource tenantSource(Append append) {
-        return Objects.requireNonNull(bridge).tenantSource(append);
+    /** Returns whether an append has the default tenant because its caller named none. */
+    public static boolean omitsTenant(Append append) {
+        return Objects.requireNonNull(bridge).omitsTenant(append);
+    }
+
+    public static boolean hasContextTenant(Append append) {
+        return Objects.requireNonNull(bridge).hasContextTenant(append);
     }
 
     /** Marks an append whose tenant comes from the thread's context. Without an engine, nothing reads the mark. */
     public static Append withContextTenant(Append append) {
         Bridge installed = bridge;
-        return installed == null ? append : installed.with(append, TenantSource.CONTEXT);
+        return installed == null ? append : installed.withContextTenant(append);
     }
 
     /** Returns the tombstone that a kept deletion would otherwise have become. */

@@ -1,17 +1,27 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.store;
 
-/** A projection that keeps totals in the store's own schema. They need the whole history, and no order across entities. */
-public abstract class Totals {
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
-    /** Creates the projection. */
-    protected Totals() {}
+/**
+ * The internal side of a projection that keeps totals in the store's own schema. They need the whole history, and no order across
+ * entities.
+ *
+ * @param schemaCheck throws a {@code StartRefusedException} if the totals would silently go to another schema than the given one
+ */
+public record Totals(Consumer<String> schemaCheck) {
 
-    /** Throws a {@code StartRefusedException} if the totals would silently go to another schema than the store's. */
-    protected abstract void checkSchema(String schema);
+    private static volatile Function<Object, Optional<Totals>> accessor = _ -> Optional.empty();
 
-    /** Calls {@link #checkSchema}, which applications do not see. */
-    public static void check(Totals totals, String schema) {
-        totals.checkSchema(schema);
+    /** The projection's class calls this when it is initialized, so before it has an instance. */
+    public static void install(Function<Object, Optional<Totals>> value) {
+        accessor = value;
+    }
+
+    public static Optional<Totals> of(@Nullable Object projection) {
+        return Optional.ofNullable(projection).flatMap(accessor);
     }
 }

@@ -75,11 +75,9 @@ public final class ProjectionCapabilities {
     }
 
     private static Optional<Supplier<Totals>> totals(ChildSpec<?> child) {
-        return switch (child.transactional()) {
-            case Totals totals -> Optional.of(() -> totals);
-            case ProjectionAdapter adapter -> adapter.totals();
-            case null, default -> Optional.empty();
-        };
+        return child.transactional() instanceof ProjectionAdapter adapter
+                ? adapter.totals()
+                : Totals.of(child.transactional()).map(totals -> () -> totals);
     }
 
     /** Returns why the application cannot fill copies of a child's tables. */

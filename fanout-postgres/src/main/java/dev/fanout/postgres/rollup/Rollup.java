@@ -52,12 +52,17 @@ import org.jspecify.annotations.Nullable;
  * <p>A rollup is rebuilt in place. To keep the old totals readable, attach a second rollup under another name and rebuild
  * that.
  */
-public final class Rollup extends Totals implements TransactionalProjection<Connection> {
+public final class Rollup implements TransactionalProjection<Connection> {
 
     /** The default schema of {@code PostgresStore}. */
     private static final String SCHEMA = "fanout";
 
     private static final int MAX_NAME_LENGTH = 127;
+
+    static {
+        Totals.install(
+                one -> one instanceof Rollup rollup ? Optional.of(new Totals(rollup::checkSchema)) : Optional.empty());
+    }
 
     private final String name;
     private final Function<Event, Contribution> contribution;
@@ -100,8 +105,7 @@ public final class Rollup extends Totals implements TransactionalProjection<Conn
         return new Rollup(name, contribution, new SchemaName(schema));
     }
 
-    @Override
-    protected void checkSchema(String schema) {
+    private void checkSchema(String schema) {
         if (!namesSchema && !schema.equals(SCHEMA)) {
             throw StartRefusedException.of(
                     "the rollup '%s' would keep its totals in the schema fanout, where another service may add to them, but the store uses %s."

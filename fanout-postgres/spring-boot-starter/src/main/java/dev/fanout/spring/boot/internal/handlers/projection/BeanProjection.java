@@ -16,6 +16,7 @@ import dev.fanout.internal.handler.TypeRouting;
 import dev.fanout.internal.ownership.ManagedStore;
 import dev.fanout.internal.store.ProjectionAdapter;
 import dev.fanout.internal.store.Totals;
+import dev.fanout.postgres.rollup.Rollup;
 import dev.fanout.spring.boot.internal.handlers.bean.BeanErasures;
 import dev.fanout.spring.boot.internal.handlers.bean.DeclaredBean;
 import dev.fanout.spring.boot.internal.handlers.bean.EventRoutes;
@@ -160,7 +161,7 @@ public sealed class BeanProjection
 
     @Override
     public final Optional<Supplier<Totals>> totals() {
-        return Totals.class.isAssignableFrom(type) ? Optional.of(() -> (Totals) delegate()) : Optional.empty();
+        return type == Rollup.class ? Optional.of(() -> Totals.of(delegate()).orElseThrow()) : Optional.empty();
     }
 
     @Override
