@@ -229,9 +229,8 @@ public final class SlowHandlerReporter {
                 ? ", and set inFlight to concurrency times replicas"
                 : poolAdvice(source, target * partitions);
         if (needed <= most && (source.kind() == Kind.TRANSACTIONAL || source.kind() == Kind.SERIAL)) {
-            return "Let the handler take a list of events, and write in bulk. Or use concurrency(" + target
-                    + ") (in Spring, `concurrency = \"" + target + "\"`)" + also
-                    + ", but calls that read and then write a shared row can lose updates, and only each entity keeps its order.";
+            return "Take a list, or use concurrency(" + target + ") (in Spring, `concurrency = \"" + target + "\"`)"
+                    + also + ". That risks lost updates, keeping order only within each entity.";
         }
         return needed > most
                 ? "Make the handler faster: even concurrency(" + most + ") would not keep up."

@@ -62,6 +62,7 @@ class SlowHandlerStatusTest extends VirtualScene {
 
         assertThat(only("late").remedy())
                 .contains("use concurrency(5)", "maximumPoolSize of at least 12", "order only within each entity")
+                .containsSubsequence("a list", "concurrency", "lost updates")
                 .doesNotContain("partition");
     }
 
