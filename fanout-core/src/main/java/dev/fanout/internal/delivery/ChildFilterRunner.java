@@ -169,7 +169,7 @@ public record ChildFilterRunner(
                 if (accepted == null) {
                     settled.put(record.position(), Disposition.FILTERED);
                 } else {
-                    examined.set(i, accepted);
+                    examined.set(i, tombstoneRouter == null ? accepted : tombstoneRouter.unmarkIfOlder(accepted));
                     if (documents != null) {
                         documents.accepted(accepted);
                     }

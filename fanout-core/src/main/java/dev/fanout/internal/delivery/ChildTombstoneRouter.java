@@ -131,6 +131,16 @@ public final class ChildTombstoneRouter {
         }
     }
 
+    /** Makes a replaced deletion a plain tombstone for a child that was attached after the erasure, and so never had the data. */
+    LogRecord unmarkIfOlder(LogRecord record) {
+        OfChild known = evidence.get(record.entityNo());
+        return known != null
+                        && !known.attachedBefore()
+                        && Erasures.replacedDeletion(record.event()).isPresent()
+                ? record.with(EngineAccess.tombstone(record.event()))
+                : record;
+    }
+
     /** Returns whether the child may hold a tombstone's entity. A queue decides later, for each instance. */
     boolean bypassesFilter(LogRecord tombstone, ChildFilter filter) {
         long entity = tombstone.entityNo();
@@ -138,7 +148,7 @@ public final class ChildTombstoneRouter {
         long received = received(entity);
         boolean hasYielded = yielded.remove(entity);
         if (routing.routesByType()
-                && Erasures.replacedDeletion(tombstone.event())
+                && Erasures.replacedDeletion(unmarkIfOlder(tombstone).event())
                         .filter(filter::passesType)
                         .isPresent()) {
             return true; // the child would have received that deletion, even as the entity's only event

@@ -5,12 +5,16 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonInclude.Include;
 import com.fasterxml.jackson.annotation.JsonSetter;
 import com.fasterxml.jackson.annotation.Nulls;
+import java.lang.reflect.AccessibleObject;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.Field;
+import java.lang.reflect.Method;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -70,20 +74,41 @@ final class Inclusions {
         return initial != null && orNull(() -> getter.apply(initial) == null ? initial : null) != null;
     }
 
-    /** As {@link #startsNull}, for the builder's field of the same name. {@code Void} stands for no builder. */
-    static boolean builderStartsNull(Class<?> builder, String name) {
+    /**
+     * Returns whether a builder starts with null for a property, and throws if it is given null. One that accepts the null gets it,
+     * because {@code build()} may apply a default to a missing value. {@code Void} stands for no builder.
+     */
+    static boolean builderRejectsNull(Class<?> builder, String name) {
         Field field = PayloadClasses.fields(builder).stream()
                 .filter(one -> one.getName().equals(name))
                 .findFirst()
                 .orElse(null);
+        Method setter = PayloadClasses.hierarchy(builder)
+                .flatMap(one -> Stream.of(one.getDeclaredMethods()))
+                .filter(one ->
+                        one.getParameterCount() == 1 && one.getName().matches("(?i)(with|set)?" + Pattern.quote(name)))
+                .findFirst()
+                .orElse(null);
+        Object fresh = field == null || setter == null ? null : orNull(() -> emptyBuilder(builder, field));
         try {
-            if (field == null || !field.trySetAccessible()) {
-                return false;
+            if (fresh != null && setter != null && setter.trySetAccessible()) {
+                setter.invoke(fresh, new Object[1]);
             }
-            Constructor<?> constructor = builder.getDeclaredConstructor();
-            return constructor.trySetAccessible() && field.get(constructor.newInstance()) == null;
-        } catch (ReflectiveOperationException unknown) {
             return false;
+        } catch (ReflectiveOperationException | IllegalArgumentException rejected) {
+            return true;
+        }
+    }
+
+    /** Returns a new builder if its field is null. */
+    private static @Nullable Object emptyBuilder(Class<?> builder, Field field) {
+        try {
+            Constructor<?> constructor = builder.getDeclaredConstructor();
+            AccessibleObject.setAccessible(new AccessibleObject[] {constructor, field}, true);
+            Object fresh = constructor.newInstance();
+            return field.get(fresh) == null ? fresh : null;
+        } catch (ReflectiveOperationException unknown) {
+            return null;
         }
     }
 

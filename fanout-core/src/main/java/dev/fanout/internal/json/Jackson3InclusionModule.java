@@ -135,12 +135,13 @@ final class Jackson3InclusionModule extends SimpleModule {
                 boolean needsNull = annotated == Include.USE_DEFAULTS
                         ? byDefault
                         : annotated != Include.CUSTOM
-                                && !Inclusions.passesNull(
-                                        bean.getBeanClass(), !custom && definition.hasConstructorParameter());
+                                && (builder != Void.class
+                                        || !Inclusions.passesNull(
+                                                bean.getBeanClass(), !custom && definition.hasConstructorParameter()));
                 if (needsNull) {
                     if ((annotated == Include.USE_DEFAULTS && !definition.couldDeserialize())
                             || !(Inclusions.startsNull(initial, property.getMember()::getValue)
-                                    || Inclusions.builderStartsNull(builder, definition.getInternalName()))) {
+                                    || Inclusions.builderRejectsNull(builder, definition.getInternalName()))) {
                         property.assignNullSerializer(NullSerializer.instance);
                     }
                 } else if (definition.hasConstructorParameter()

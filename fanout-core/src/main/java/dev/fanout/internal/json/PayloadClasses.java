@@ -175,11 +175,13 @@ final class PayloadClasses {
                 .toList();
     }
 
-    /** Lists the classes in the type of a field, including its type arguments. */
+    /** Lists the classes in the type of a field, including the type arguments that it can hold values of. */
     static Stream<Class<?>> classesIn(Type type, Class<?> owner) {
         return switch (type) {
             case Class<?> array when array.isArray() -> classesIn(array.getComponentType(), owner);
             case Class<?> plain -> Stream.of(plain);
+            case ParameterizedType generic
+            when !holdsArguments((Class<?>) generic.getRawType()) -> classesIn(generic.getRawType(), owner);
             case ParameterizedType generic ->
                 Stream.concat(Stream.of(generic.getRawType()), Stream.of(generic.getActualTypeArguments()))
                         .flatMap(part -> classesIn(part, owner));
@@ -191,6 +193,13 @@ final class PayloadClasses {
                         ? Stream.of(parent.getActualTypeArguments()).flatMap(part -> classesIn(part, Object.class))
                         : Stream.empty();
         };
+    }
+
+    private static boolean holdsArguments(Class<?> generic) {
+        return generic != Class.class
+                && (Modifier.isAbstract(generic.getModifiers())
+                        || generic.getName().startsWith("java.")
+                        || fields(generic).stream().anyMatch(field -> !(field.getGenericType() instanceof Class)));
     }
 
     static Stream<Class<?>> hierarchy(Class<?> type) {

@@ -75,12 +75,13 @@ final class RoundTripCheck {
                     new ArrayList<>(PayloadClasses.classesIn(type, Object.class).toList());
             Set<Class<?>> visited = new HashSet<>();
             List.copyOf(found)
-                    .forEach(root -> visitFields(root, visited, _ -> true, (owner, field) -> {
-                        if (!field.isAnnotationPresent(JsonFormat.class)) {
-                            PayloadClasses.classesIn(field.getGenericType(), owner)
-                                    .forEach(found::add);
-                        }
-                    }));
+                    .forEach(root -> visitFields(
+                            root, visited, owner -> !names.propertyNames(owner).isEmpty(), (owner, field) -> {
+                                if (!field.isAnnotationPresent(JsonFormat.class)) {
+                                    PayloadClasses.classesIn(field.getGenericType(), owner)
+                                            .forEach(found::add);
+                                }
+                            }));
             problem = found.stream()
                     .flatMap(one -> scalars.rejectedLabel(one).stream())
                     .findFirst();
@@ -109,8 +110,14 @@ final class RoundTripCheck {
                 .flatMap(all -> Stream.of(all.value()))
                 .forEach(one -> next.add(one.value()));
         for (Field field : shape == null || !enters.test(type) ? List.<Field>of() : shape.written()) {
-            action.accept(type, field);
-            PayloadClasses.classesIn(field.getGenericType(), type).forEach(next::add);
+            List<Class<?>> held =
+                    PayloadClasses.classesIn(field.getGenericType(), type).toList();
+            // A setter or creator that takes another type converts the value itself.
+            var read = names.propertyNames(type).get(field.getName());
+            if (read == null || held.contains(read.contentClass())) {
+                action.accept(type, field);
+                next.addAll(held);
+            }
         }
         next.forEach(one -> visitFields(one, visited, enters, action));
     }

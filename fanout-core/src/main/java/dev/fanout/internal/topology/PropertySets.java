@@ -2,8 +2,10 @@
 package dev.fanout.internal.topology;
 
 import dev.fanout.ChildSpec;
+import dev.fanout.CodecException;
 import dev.fanout.Event;
 import dev.fanout.FanoutException;
+import dev.fanout.Payload;
 import dev.fanout.StartRefusedException;
 import dev.fanout.StoreUnavailableException;
 import dev.fanout.internal.json.PropertyNames;
@@ -22,6 +24,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
@@ -186,8 +189,10 @@ public final class PropertySets {
 
         /** Throws if the change affects a stored event, and returns whether it has judged any. */
         boolean checkStored(Change change) {
-            List<Object> payloads = change.mayBeRename() ? payloads() : List.of();
-            if (payloads.stream().flatMap(change.shape()::objectsIn).anyMatch(change::affects)) {
+            List<Payload> payloads = change.mayBeRename() ? payloads() : List.of();
+            if (payloads.stream()
+                    .flatMap(one -> change.shape().objectsIn(one.as(Object.class)))
+                    .anyMatch(change::affects)) {
                 throw refusal(change);
             }
             return !payloads.isEmpty();
@@ -196,14 +201,10 @@ public final class PropertySets {
         /** Another service's events may have any further names, but this application's own had those of an earlier class. */
         void checkPublished(PayloadShape shape, Set<String> written, Predicate<Class<?>> isPublished) {
             payloads().stream()
-                    .flatMap(shape::objectsIn)
-                    .map(object -> object.keySet().stream()
-                            .map(String::valueOf)
-                            .filter(name -> !name.startsWith("@")
-                                    && (shape.properties().containsKey(name) || !written.contains(name)))
-                            .toList())
-                    .map(shape::since)
-                    .filter(Change::mayBeRename)
+                    .filter(payload ->
+                            changes(shape, payload, written).findAny().isPresent())
+                    .flatMap(payload -> changes(
+                            shape, payload, rewrittenNames(shape, payload).orElse(written)))
                     .findFirst()
                     .filter(_ -> isPublished.test(reader.payload()))
                     .ifPresent(change -> {
@@ -211,7 +212,30 @@ public final class PropertySets {
                     });
         }
 
-        private List<Object> payloads() {
+        /** A name that the class still writes is not dropped, although the class may not read it. */
+        private static Stream<Change> changes(PayloadShape shape, Payload payload, Set<String> written) {
+            return shape.objectsIn(payload.as(Object.class))
+                    .map(object -> object.keySet().stream()
+                            .map(String::valueOf)
+                            .filter(name -> shape.properties().containsKey(name) || !written.contains(name))
+                            .toList())
+                    .map(shape::since)
+                    .filter(Change::mayBeRename);
+        }
+
+        /** Only an instance shows the names of a type id, or those that an any-getter writes. */
+        private Optional<Set<String>> rewrittenNames(PayloadShape shape, Payload payload) {
+            try {
+                String json = config.codec().encode(payload.as(reader.payload()));
+                return Optional.of(shape.objectsIn(config.codec().decode(json, Object.class))
+                        .flatMap(object -> object.keySet().stream().map(String::valueOf))
+                        .collect(Collectors.toSet()));
+            } catch (CodecException undecodable) {
+                return Optional.empty();
+            }
+        }
+
+        private List<Payload> payloads() {
             UpstreamChain chain = UpstreamChain.to(child(), config, new ChildRegistry<>(config.children()), layout);
             Set<Integer> streams = new HashSet<>(ImpliedHistory.roots(chain, config, layout));
             attachment().ifPresent(one -> streams.add(one.stream()));
@@ -228,8 +252,7 @@ public final class PropertySets {
                                     log.heads().get(at).position())))
                     .map(config.upcasters()::upcastOrStored)
                     .filter(event -> !event.erased() && reader.types().test(event.type()))
-                    .map(event -> Optional.ofNullable(event.payload().as(Object.class))
-                            .orElse(""))
+                    .map(Event::payload)
                     .toList();
         }
 

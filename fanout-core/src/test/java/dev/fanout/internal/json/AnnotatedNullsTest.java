@@ -216,4 +216,29 @@ class AnnotatedNullsTest {
 
         assertThat(codec.decode(codec.encode(cleared), Changes.class)).isEqualTo(cleared);
     }
+
+    @JsonInclude(NON_NULL)
+    @com.fasterxml.jackson.databind.annotation.JsonDeserialize(builder = FlaggingBuilder.class)
+    @tools.jackson.databind.annotation.JsonDeserialize(builder = FlaggingBuilder.class)
+    public record Noted(String note) {}
+
+    public static class FlaggingBuilder {
+        private String note;
+        private boolean isSet;
+
+        public FlaggingBuilder withNote(String value) {
+            note = value;
+            isSet = true;
+            return this;
+        }
+
+        public Noted build() {
+            return new Noted(isSet ? note : "none");
+        }
+    }
+
+    @Test
+    void a_null_replaces_a_default_that_a_builder_applies_last() {
+        assertThat(codec.decode(codec.encode(new Noted(null)), Noted.class)).isEqualTo(new Noted(null));
+    }
 }

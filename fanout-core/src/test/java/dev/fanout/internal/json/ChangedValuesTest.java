@@ -9,6 +9,7 @@ import com.fasterxml.jackson.annotation.JsonAlias;
 import com.fasterxml.jackson.annotation.JsonCreator;
 import com.fasterxml.jackson.annotation.JsonFormat;
 import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonValue;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.ObjectMapper;
@@ -199,6 +200,14 @@ class ChangedValuesTest {
         assertThat(codec.decode(codec.encode(new Shipped(Carrier.POST)), Object.class))
                 .isNotNull();
         codec.checkDecodable(Coded.class);
+        codec.checkDecodable(Mapped.class);
+    }
+
+    record Mapped(Carrier carrier) {
+        @JsonCreator
+        static Mapped of(@JsonProperty("carrier") String label) {
+            return new Mapped(Carrier.POST);
+        }
     }
 
     record Shipments(List<Map<String, Shipped>> all) {}

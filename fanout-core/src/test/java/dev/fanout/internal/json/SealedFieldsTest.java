@@ -2,6 +2,7 @@
 package dev.fanout.internal.json;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.annotation.JsonCreator;
@@ -198,5 +199,29 @@ class SealedFieldsTest {
 
         assertThatThrownBy(() -> codec.encode(new Sent(List.of(new Pallet()))))
                 .hasMessageContaining("Sent.parcels would lose its class");
+    }
+
+    record Id<T>(String value) {}
+
+    record Referring(Id<Movement> id, Class<? extends Movement> kind) {}
+
+    public static class Converting {
+        private Movement movement;
+
+        public Movement getMovement() {
+            return movement;
+        }
+
+        public void setMovement(Map<String, Integer> json) {
+            movement = new Charge(json.get("cents"));
+        }
+    }
+
+    @Test
+    void a_type_argument_without_a_value_and_a_setter_that_converts_lose_nothing() {
+        PropertyNames names = (PropertyNames) codec;
+
+        assertThatCode(() -> List.of(Referring.class, Converting.class).forEach(names::checkSealedFields))
+                .doesNotThrowAnyException();
     }
 }

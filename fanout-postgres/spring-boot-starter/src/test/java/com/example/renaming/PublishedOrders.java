@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package com.example.renaming;
 
+import com.fasterxml.jackson.annotation.JsonTypeInfo;
+import com.fasterxml.jackson.annotation.JsonTypeName;
 import dev.fanout.spring.boot.FanoutEvent;
 import org.springframework.boot.autoconfigure.AutoConfigurationPackage;
 
@@ -8,6 +10,8 @@ import org.springframework.boot.autoconfigure.AutoConfigurationPackage;
 @AutoConfigurationPackage
 public class PublishedOrders {
 
+    @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "kind", defaultImpl = Placed.class)
+    @JsonTypeName("placed")
     @FanoutEvent(type = "order.placed", entity = "order", id = "id")
     public record Placed(String id, String product, String coupon) {
         public boolean isGift() {

@@ -4,6 +4,7 @@ package dev.fanout.postgres.tests.erasure;
 import static dev.fanout.postgres.tests.erasure.ErasureFixture.eventually;
 import static dev.fanout.postgres.tests.kit.Engines.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import dev.fanout.Append;
 import dev.fanout.ChildSpec;
@@ -99,7 +100,7 @@ abstract class KeptDeletionScenarios<T> {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"no deletion", "more fields", "reopened", "rejected", "timer"})
+    @ValueSource(strings = {"no deletion", "reopened", "rejected", "timer"})
     void a_handler_that_does_not_receive_the_last_deletion_is_reported(String kind) throws Exception {
         UnaryOperator<ChildSpec<T>> child = c -> kind.equals("rejected")
                 ? closing(c).filter(Filter.anyType().where("payload.address").equalTo("London"))
@@ -107,7 +108,6 @@ abstract class KeptDeletionScenarios<T> {
         deliverAddress(shop(child));
         Fanout<T> fanout = open(shop(child));
         switch (kind) {
-            case "more fields" -> append(fanout, Append.to(ADA).deleted(CLOSED.name(), new Moved(42, "London")));
             case "reopened" -> append(fanout, closed().event(MOVED, new Moved(42, "Paris")));
             case "rejected" -> append(fanout, closed());
             case "timer" ->
@@ -123,6 +123,21 @@ abstract class KeptDeletionScenarios<T> {
 
         assertThat(closures).hasSize(kind.equals("reopened") ? 1 : 0);
         assertThat(unhandled(fanout)).containsExactly("addresses:customer.deleted");
+    }
+
+    @Test
+    void a_deletion_with_further_fields_fails_until_the_handler_takes_its_tombstone() throws Exception {
+        deliverAddress(shop(this::closing));
+        Fanout<T> fanout = open(shop(this::closing));
+        append(fanout, Append.to(ADA).deleted(CLOSED.name(), new Moved(42, "London")));
+        fanout.erase(ADA);
+
+        fanout.start();
+        await().atMost(PATIENCE).until(() -> unhandled(fanout).equals(List.of("addresses:customer.deleted:failing")));
+        fanout.close();
+
+        start(open(shop(c -> closing(c).on(EventType.deletionOf("customer"), (_, _) -> addresses.remove(42L)))));
+        assertThat(addresses).isEmpty();
     }
 
     @Test

@@ -108,7 +108,12 @@ public final class HandlerDeclarer implements FanoutCustomizer {
             consumer.methods().declarePayloads(EngineAccess.of(builder), queue, id);
             if (consumer.queue().stream() != null && queues.add(queue)) {
                 declare(builder, consumer.bean(), rates.queue(consumer.queue()), owners);
-                if (!consumer.annotation().value().isEmpty()) {
+                // Services that name their instances share the queue on purpose.
+                if (!consumer.annotation().value().isEmpty()
+                        && registry.consumers().stream()
+                                .filter(one -> one.queue().name().equals(queue))
+                                .allMatch(one -> one.instance() != null
+                                        && one.instance().id().equals("default"))) {
                     name(builder, queue, consumer.bean());
                 }
             } else if (consumer.declaresQueue() && queues.add(queue)) {
@@ -140,12 +145,13 @@ public final class HandlerDeclarer implements FanoutCustomizer {
                 : properties.getProperty("spring.application.name", "");
     }
 
-    /** Returns the entity types whose classes all say that they belong to the default tenant. */
+    /** Returns the entity types whose classes with an id all say that they belong to the default tenant. */
     private Set<String> sharedEntities() {
         Map<String, Boolean> shared = new HashMap<>();
         Stream<FanoutEvent> taken =
                 registry.takenClasses().stream().flatMap(type -> Stream.ofNullable(EventMapping.annotationOf(type)));
         Stream.concat(EventClasses.annotations(factory, resources).values().stream(), taken)
+                .filter(one -> !one.id().isEmpty())
                 .forEach(one ->
                         shared.merge(EventMapping.entityType(one), EventTenants.isShared(one), Boolean::logicalAnd));
         shared.values().removeIf(all -> !all);

@@ -154,8 +154,8 @@ class RenamedValuesTest {
     }
 
     @Test
-    void a_computed_property_is_no_dropped_one() throws Exception {
-        store(Map.of("id", "1", "product", "tea", "gift", false));
+    void a_computed_property_or_a_type_id_is_no_dropped_one() throws Exception {
+        store(Map.of("id", "1", "product", "tea", "gift", false, "kind", "placed"));
 
         replicas.start(PublishedOrders.class, PublishedModel.class, ORDERS);
     }

@@ -217,4 +217,22 @@ class ReplacedDeletionsTest {
 
         replicas.awaitCalls("joined", "left");
     }
+
+    static class LaterClosures {
+        @FanoutHandler(value = "later", fromBeginning = true)
+        void on(Closed event) {}
+    }
+
+    @Test
+    void a_handler_that_is_added_after_the_erasure_passes_it() {
+        Replica shop = replicas.start(Joins.class);
+        eraseWhileLagging(shop, new Closed("ada", "noon"));
+        Drained.await(shop.fanout(), TIMEOUT);
+
+        Replica later = replicas.start(Joins.class, LaterClosures.class);
+
+        Drained.await(later.fanout(), TIMEOUT);
+        assertThat(later.problems("erasure_unhandled"))
+                .noneMatch(problem -> problem.subject().endsWith(":failing"));
+    }
 }

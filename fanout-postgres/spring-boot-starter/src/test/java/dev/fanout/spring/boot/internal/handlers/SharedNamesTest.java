@@ -122,4 +122,23 @@ class SharedNamesTest {
         assertThat(replicas.start(Helper.class, BILLING).problems("name_conflict"))
                 .isEmpty();
     }
+
+    static class FirstInstance {
+        @FanoutConsumer(value = "mail", stream = "order", instance = "a")
+        void on(Placed event) {}
+    }
+
+    static class SecondInstance {
+        @FanoutConsumer(value = "mail", stream = "order", instance = "b")
+        void on(Placed event) {}
+    }
+
+    @Test
+    void services_may_declare_one_queue_with_instances_of_their_own() {
+        String stream = "fanout.streams.order.entities=order";
+        replicas.start(FirstInstance.class, SHOP, stream);
+
+        assertThat(replicas.start(SecondInstance.class, BILLING, stream).problems("name_conflict"))
+                .isEmpty();
+    }
 }
