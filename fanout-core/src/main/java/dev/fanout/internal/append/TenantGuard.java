@@ -110,6 +110,7 @@ public final class TenantGuard<T> {
         throw new AppendRefusedException("""
                 the event would create %s, because that is the current tenant, but the default tenant has an entity with this \
                 type and id. The two would have no order, and an erasure would miss one. If they are the same, give the \
-                type's classes tenant = "'default'". Otherwise add '%s' to fanout.split-entity-types""".formatted(entity, entity.type()));
+                type's classes tenant = "'default'", and erase any of its entities that other tenants have got meanwhile in those \
+                tenants. Otherwise add '%s' to fanout.split-entity-types""".formatted(entity, entity.type()));
     }
 }

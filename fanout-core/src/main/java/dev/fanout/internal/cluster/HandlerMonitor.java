@@ -112,7 +112,7 @@ public final class HandlerMonitor {
                             throw StartRefusedException.of(
                                     "the application '%s' is running with the name '%s', and with other classes than %s, so the two would split its work. Nothing was changed."
                                             .formatted(other.application(), handler.name(), handler.classes()),
-                                    "Choose another name here, without renamedFrom. If this application replaces that one, stop that one first");
+                                    "Choose a new name here, and do not declare the old one as its former name. If this application replaces that one, stop that one first");
                         });
             }
         }

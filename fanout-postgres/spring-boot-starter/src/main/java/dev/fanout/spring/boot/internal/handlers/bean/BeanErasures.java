@@ -117,8 +117,8 @@ public final class BeanErasures {
         String annotation = methods.uses(FanoutConsumer.class) ? "@FanoutConsumer" : "@FanoutHandler";
         return (methods.uses(OnEvent.class)
                         ? "Give the bean an @OnEvent(\"" + type + "\") method"
-                        : "Give the bean a " + annotation + "(\"" + child.split("/", 2)[0]
-                                + "\") method for that type (only the id, same @Transactional)")
+                        : "Give the bean a " + annotation + "(\"" + child.split("/", 2)[0] + "\") method for '" + type
+                                + "' (only the id, same @Transactional)")
                 + " that deletes the data, unless it has one";
     }
 }
