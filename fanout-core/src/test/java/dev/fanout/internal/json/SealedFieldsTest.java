@@ -201,7 +201,11 @@ class SealedFieldsTest {
                 .hasMessageContaining("Sent.parcels would lose its class");
     }
 
-    record Id<T>(String value) {}
+    record Id<T>(String value) {
+        boolean names(T entity) {
+            return entity.toString().equals(value);
+        }
+    }
 
     record Referring(Id<Movement> id, Class<? extends Movement> kind) {}
 
