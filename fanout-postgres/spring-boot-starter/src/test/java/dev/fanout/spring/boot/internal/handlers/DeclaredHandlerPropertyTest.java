@@ -138,7 +138,7 @@ class DeclaredHandlerPropertyTest {
                 Class<?> mail = random.nextBoolean() ? InvoiceMail.class : OtherOrderMail.class;
                 trace.add("second service " + mail.getSimpleName());
                 keepNewest("billing", 0);
-                services.start("billing", List.of(mail));
+                services.startAgain("billing", mail);
                 awaitProblem("name_conflict", "send-mail");
             }
             default -> {

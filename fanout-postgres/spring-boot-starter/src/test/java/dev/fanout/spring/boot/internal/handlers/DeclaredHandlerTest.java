@@ -89,7 +89,7 @@ class DeclaredHandlerTest {
     @CsvSource({"shop, billing, false", "shop, billing, true", "'', '', true", "app, app, false"})
     void two_services_with_one_handler_name_both_show_an_error(String one, String other, boolean sameEvents) {
         Service first = services.start(one, List.of(OrderMail.class));
-        Service second = services.start(other, List.of(sameEvents ? OtherOrderMail.class : InvoiceMail.class));
+        Service second = services.startAgain(other, sameEvents ? OtherOrderMail.class : InvoiceMail.class);
 
         awaitProblems(first, "name_conflict");
         awaitProblems(second, "name_conflict");

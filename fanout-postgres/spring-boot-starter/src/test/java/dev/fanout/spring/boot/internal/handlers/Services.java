@@ -23,6 +23,7 @@ import org.awaitility.core.ConditionFactory;
 import org.springframework.boot.test.util.TestPropertyValues;
 import org.springframework.context.SmartLifecycle;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
+import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 import org.springframework.transaction.support.TransactionTemplate;
 
@@ -251,6 +252,17 @@ final class Services implements AutoCloseable {
         Service service = new Service(name, context);
         running.add(service);
         return service;
+    }
+
+    /** Starts a second service whose handler {@code send-mail} has run once while the first was down, so that it is not refused. */
+    Service startAgain(String name, Class<?> handler) {
+        if (!name.isEmpty()) {
+            new JdbcTemplate(dataSource).update("""
+                    update fanout.attachment
+                       set declared = declared || jsonb_build_object('filterNotes', coalesce(declared -> 'filterNotes', '{}') || jsonb_build_object(?, true))
+                     where child = 'send-mail'""", "origin 0 0 " + name);
+        }
+        return start(name, List.of(handler));
     }
 
     void stop(Service service) {
