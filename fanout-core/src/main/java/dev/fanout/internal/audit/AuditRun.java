@@ -128,17 +128,18 @@ final class AuditRun {
 
     private long recheckFindings() throws Exception {
         int limit = Math.min(comparison.batchSize(), audit.rowsIn(audit.tick() / 10));
-        List<AuditedStore.Key> keys = state.storedFindings() == 0
-                ? List.of()
-                : context.records().findingKeys(audit.name(), lastFinding, limit);
+        if (state.storedFindings() == 0) {
+            lastFinding = null;
+            return audit.tick();
+        }
+        Comparison.Page page = comparison.findingsPage(lastFinding, limit);
         List<Observation> right =
-                comparison.observe(keys).stream().filter(Observation::isRight).toList();
+                page.doubtful().stream().filter(Observation::isRight).toList();
         right.forEach(one -> state.clear(one.key()));
-        lastFinding = keys.size() < limit ? null : keys.getLast().id();
-        debt += keys.size();
-        return right.size() * 2 > keys.size()
-                ? audit.cost(keys.size()) * 2
-                : Math.max(audit.tick(), audit.cost(keys.size()) * 10);
+        lastFinding = page.next();
+        debt += page.rows();
+        long cost = audit.cost(page.rows());
+        return right.size() * 2 > page.rows() ? cost * 2 : Math.max(audit.tick(), cost * 10);
     }
 
     private long readPage() throws Exception {

@@ -130,6 +130,14 @@ final class Comparison {
                 next);
     }
 
+    /** Compares a page of the stored findings again. The result lists the right ones too. */
+    Page findingsPage(@Nullable String position, int limit) throws Exception {
+        List<AuditedStore.Key> keys =
+                context.records().findingKeys(context.audit().name(), position, limit);
+        String next = keys.size() < limit ? null : keys.getLast().id();
+        return new Page(keys.size(), 0, observe(keys), next);
+    }
+
     /** Lists a page of the store's keys. */
     Audit.Page<AuditedStore.Key> keys(@Nullable String position, int limit) throws Exception {
         Audit.Page<AuditedStore.Key> page = context.call("AuditedStore.keys", () -> store.keys(position, limit));
@@ -327,8 +335,7 @@ final class Comparison {
 
     private void resize(int entries, long chars) {
         if (entries > 0) {
-            batchSize = (int)
-                    Math.max(1, Math.min(Math.min(BATCH, 4L * batchSize), BATCH_CHARS * entries / Math.max(1, chars)));
+            batchSize = Math.clamp(BATCH_CHARS * entries / Math.max(1, chars), 1, Math.min(BATCH, 4 * batchSize));
         }
     }
 

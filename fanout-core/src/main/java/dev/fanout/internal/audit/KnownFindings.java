@@ -25,7 +25,6 @@ final class KnownFindings {
         DONE
     }
 
-    private final AuditContext context;
     private final Comparison comparison;
     private final AuditState state;
     private final Suspects suspects;
@@ -37,8 +36,7 @@ final class KnownFindings {
     private @Nullable String lastKey;
     private int submitted;
 
-    KnownFindings(AuditContext context, Comparison comparison, AuditState state, Suspects suspects, Repairer repairer) {
-        this.context = context;
+    KnownFindings(Comparison comparison, AuditState state, Suspects suspects, Repairer repairer) {
         this.comparison = comparison;
         this.state = state;
         this.suspects = suspects;
@@ -87,20 +85,18 @@ final class KnownFindings {
     }
 
     private int recheck(int limit) throws Exception {
-        List<AuditedStore.Key> keys =
-                context.records().findingKeys(context.audit().name(), lastKey, limit);
-        for (Observation one : comparison.observe(keys)) {
+        Comparison.Page page = comparison.findingsPage(lastKey, limit);
+        for (Observation one : page.doubtful()) {
             if (one.isRight()) {
                 state.clear(one.key());
             } else if (state.cap() > 0) {
                 wrong.add(one.key());
             }
         }
-        if (keys.size() < limit) {
+        lastKey = page.next();
+        if (lastKey == null) {
             stage = wrong.isEmpty() ? Stage.DONE : Stage.AWAIT_SAMPLE;
-        } else {
-            lastKey = keys.getLast().id();
         }
-        return keys.size();
+        return page.rows();
     }
 }

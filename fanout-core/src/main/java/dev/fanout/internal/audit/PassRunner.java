@@ -63,7 +63,7 @@ final class PassRunner {
         this.phase = progress.phase() == Phase.REPAIR ? Phase.RECHECK : progress.phase();
         this.position = progress.phase() == Phase.REPAIR ? null : progress.position();
         this.checksums = phase == Phase.EXPECTED && position == null ? new KeyChecksums() : null;
-        this.known = new KnownFindings(context, comparison, state, suspects, repairer);
+        this.known = new KnownFindings(comparison, state, suspects, repairer);
     }
 
     /** Moves the checkpoint behind the pages whose suspects are judged. */
@@ -123,7 +123,7 @@ final class PassRunner {
             case EXPECTED -> compareExpected(limit);
             case KEYS -> findExcess(context.audit().rowsIn(PAGE_TIME));
             case RECHECK -> recheck(limit);
-            case REPAIR -> record(findingsPage(limit), Phase.DONE);
+            case REPAIR -> record(comparison.findingsPage(position, limit), Phase.DONE);
             case DONE -> 0;
         };
     }
@@ -166,7 +166,7 @@ final class PassRunner {
     }
 
     private int recheck(int limit) throws Exception {
-        Comparison.Page page = findingsPage(limit);
+        Comparison.Page page = comparison.findingsPage(position, limit);
         page.doubtful().stream().filter(Observation::isRight).forEach(one -> state.clear(one.key()));
         boolean repairs = false;
         if (page.next() == null) {
@@ -175,13 +175,6 @@ final class PassRunner {
             repairs = state.cap() > 0 && state.findings() > 0 && repairer.isAllowed();
         }
         return record(new Comparison.Page(page.rows(), 0, List.of(), page.next()), repairs ? Phase.REPAIR : Phase.DONE);
-    }
-
-    private Comparison.Page findingsPage(int limit) throws Exception {
-        List<AuditedStore.Key> keys =
-                context.records().findingKeys(context.audit().name(), position, limit);
-        String next = keys.size() < limit ? null : keys.getLast().id();
-        return new Comparison.Page(keys.size(), 0, comparison.observe(keys), next);
     }
 
     private int record(Comparison.Page page, Phase following) {
