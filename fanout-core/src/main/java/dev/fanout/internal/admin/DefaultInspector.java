@@ -284,7 +284,7 @@ public record DefaultInspector(Engine<?> engine) implements Inspector, Diagnosti
     @Override
     public Status observeStatus() {
         engine.engineConfig().beforeWait().run();
-        return withHealth(new StatusObserver(engine).observe());
+        return withHealth(StatusObserver.observe(engine));
     }
 
     /** Completes {@link Status#isHealthy()} for a reading of the lag, which shows only stuck lags and reported errors. */

@@ -26,7 +26,6 @@ import dev.fanout.internal.store.Leases.Survey;
 import dev.fanout.internal.store.Storage;
 import dev.fanout.internal.topology.Announcements;
 import java.time.Duration;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -72,7 +71,7 @@ final class DeliveryProblemFinder {
         }
         Set<String> required = NodeCapabilities.requiredToRun(child.attachment(), survey.layout());
         if (live.stream().noneMatch(node -> Announcements.hasAll(node, required))) {
-            return Optional.of(new UnownedChildProblems(store, survey, live).unowned(child, required));
+            return Optional.of(new UnownedChildProblems(live).unowned(child, required));
         }
         List<Status.Child> failing = child.failing().isEmpty()
                 ? child.partitions().stream()
@@ -208,9 +207,7 @@ final class DeliveryProblemFinder {
     /** Ignores a failure from before the backlog, unless an entity is parked, which can wait hours for its next attempt. */
     private Optional<String> recentFailure(ChildStatus child) {
         Duration recent = child.lag().age().compareTo(RECENT) < 0 ? child.lag().age() : RECENT;
-        return child.partitions().stream()
-                .flatMap(partition -> partition.failure().stream())
-                .max(Comparator.comparing(Status.Failure::at))
+        return child.lastFailure()
                 .flatMap(failure -> Optional.of(age(failure))
                         .filter(age -> age.compareTo(recent) < 0 || child.sum(Status.Child::parked) > 0)
                         .map(age -> "a delivery failed " + duration(age.isNegative() ? Duration.ZERO : age) + " ago: "

@@ -6,7 +6,6 @@ import dev.fanout.Status.State;
 import dev.fanout.internal.engine.Engine;
 import dev.fanout.internal.lag.HandlerOutageStatusStore;
 import dev.fanout.internal.lag.LagMonitor;
-import dev.fanout.internal.store.Layout;
 import dev.fanout.internal.store.Leases.Survey;
 import dev.fanout.internal.store.Platform;
 import dev.fanout.internal.store.Storage;
@@ -27,29 +26,21 @@ final class StatusObserver {
 
     private static final long INTERVAL = Duration.ofMillis(250).toNanos();
 
-    private final Engine<?> engine;
-    private final Storage<?> store;
-    private final Layout layout;
-    private final boolean hasNodes;
-    private final Duration window;
-    private final LagMonitor monitor;
+    private StatusObserver() {}
 
-    StatusObserver(Engine<?> engine) {
-        this.engine = engine;
-        this.store = engine.requireOpen();
+    static Status observe(Engine<?> engine) {
+        Storage<?> store = engine.requireOpen();
         EngineConfig<?> config = engine.engineConfig();
         long start = store.platform().nanoTime();
         Survey survey = store.leases().survey();
         engine.services()
                 .nodeLiveness()
                 .observe(survey.nodes(), start, store.platform().nanoTime());
-        this.layout = survey.layout();
-        this.hasNodes = !survey.nodes().isEmpty();
-        this.window = survey.nodes().stream()
+        Duration window = survey.nodes().stream()
                 .map(node -> node.leaseLength())
                 .max(Comparator.naturalOrder())
                 .orElse(config.settings().leaseLength());
-        this.monitor = new LagMonitor(
+        LagMonitor monitor = new LagMonitor(
                 store,
                 engine::layout,
                 engine.services().childRegistry()::declares,
@@ -58,17 +49,15 @@ final class StatusObserver {
                 config,
                 new HandlerOutageStatusStore(store));
         monitor.expectNoRestart();
-    }
 
-    Status observe() {
         Platform platform = store.platform();
-        Status status = monitor.classify(store.lag().read(), layout);
+        Status status = monitor.classify(store.lag().read(), survey.layout());
         long end = platform.nanoTime() + window.toNanos();
-        boolean undecided = hasNodes;
+        boolean undecided = !survey.nodes().isEmpty();
         while (undecided && !Thread.currentThread().isInterrupted()) {
             platform.await(new CompletableFuture<>(), INTERVAL);
             boolean isLast = platform.nanoTime() - end >= 0;
-            status = monitor.classify(engine.requireOpen().lag().read(), layout);
+            status = monitor.classify(engine.requireOpen().lag().read(), survey.layout());
             undecided = !isLast && (monitor.awaitsHeartbeat() || awaitsLag(status));
         }
         return status;

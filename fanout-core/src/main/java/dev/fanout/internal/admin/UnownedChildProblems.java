@@ -8,8 +8,6 @@ import dev.fanout.Status.Problem;
 import dev.fanout.internal.problem.ProblemKind;
 import dev.fanout.internal.store.Layout.Attachment;
 import dev.fanout.internal.store.Leases.Node;
-import dev.fanout.internal.store.Leases.Survey;
-import dev.fanout.internal.store.Storage;
 import dev.fanout.internal.topology.Announcements;
 import java.util.List;
 import java.util.Optional;
@@ -18,7 +16,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Explains why no live node runs a child, and how to rename or detach it. */
-record UnownedChildProblems(Storage<?> store, Survey survey, List<Node> live) {
+record UnownedChildProblems(List<Node> live) {
 
     Problem unowned(ChildStatus child, Set<String> required) {
         String declared = child.attachment().declared();

@@ -134,9 +134,7 @@ public record AuditDefinition(
     }
 
     private long graceBetween(int factor, Duration least, Duration most) {
-        return Math.max(
-                least.toNanos(),
-                Math.min(most.toNanos(), factor * settings.grace().toNanos()));
+        return Math.clamp(factor * settings.grace().toNanos(), least.toNanos(), most.toNanos());
     }
 
     /** Returns the time that the budget allows for a number of rows, in nanoseconds. */

@@ -56,7 +56,7 @@ final class RecentChanges {
                     .forEach(named::add);
         }
         Set<EntityRef> entities = new LinkedHashSet<>(named);
-        Map<Integer, Long> positions = new HashMap<>();
+        Map<Integer, Long> positions = target == null ? Map.of() : readPositions(target.child());
         if (target != null) {
             addDelivered(target.child(), limit, entities, positions);
         }
@@ -72,7 +72,6 @@ final class RecentChanges {
     }
 
     private void addDelivered(Attachment child, int limit, Set<EntityRef> entities, Map<Integer, Long> positions) {
-        positions.putAll(readPositions(child));
         List<Integer> moved = positions.keySet().stream()
                 .filter(partition -> positions.getOrDefault(partition, 0L) > checkedUpTo.getOrDefault(partition, 0L))
                 .sorted()

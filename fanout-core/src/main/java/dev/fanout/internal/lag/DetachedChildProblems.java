@@ -72,8 +72,6 @@ public final class DetachedChildProblems {
     }
 
     private static boolean endsWithChild(Problem problem) {
-        return ProblemKind.of(problem.kind())
-                .filter(ENDING_WITH_CHILD::contains)
-                .isPresent();
+        return ENDING_WITH_CHILD.stream().anyMatch(kind -> kind.is(problem));
     }
 }

@@ -135,21 +135,17 @@ public final class HistoryRetentionWorker implements Worker {
         if (position == 0) {
             schedule.restart();
         }
-        examined(batch);
-        report(dependents, batch);
-        if (!inPass && removedInPass > 0) {
-            LOG.debug("pruned history before={} events={}", before, removedInPass);
-            removedInPass = 0;
-        }
-    }
-
-    private void examined(Expired batch) {
         position = batch.last();
         inPass = batch.more();
         if (inPass) {
             schedule.countFullBatch();
         }
         removedInPass += batch.events();
+        report(dependents, batch);
+        if (!inPass && removedInPass > 0) {
+            LOG.debug("pruned history before={} events={}", before, removedInPass);
+            removedInPass = 0;
+        }
     }
 
     /** Warns once for each child that prevents pruning, for as long as the child stays attached. */
