@@ -127,9 +127,7 @@ public record DefaultChildren<T>(Engine<T> engine, UnaryOperator<ChildSpec<T>> b
             return false;
         }
         declared(child);
-        boolean changed = attachments().rename(child, valid);
-        engine.changed();
-        return changed;
+        return changed(attachments().rename(child, valid));
     }
 
     private Optional<String> currentName(String formerName) {
@@ -149,18 +147,14 @@ public record DefaultChildren<T>(Engine<T> engine, UnaryOperator<ChildSpec<T>> b
 
     private boolean pause(String child, boolean paused) {
         declared(child);
-        boolean changed = attachments().pause(child, paused);
-        engine.changed();
-        return changed;
+        return changed(attachments().pause(child, paused));
     }
 
     @Override
     public boolean delay(String child, Duration delay) {
         ChildSpec.checkDelay(Objects.requireNonNull(child, "child"), delay);
         declared(child);
-        boolean changed = attachments().delay(child, delay);
-        engine.changed();
-        return changed;
+        return changed(attachments().delay(child, delay));
     }
 
     @Override
@@ -300,9 +294,7 @@ public record DefaultChildren<T>(Engine<T> engine, UnaryOperator<ChildSpec<T>> b
         String key = cause == null ? null : Causes.checkKey(cause);
         Attachment attachment = attached(child);
         List<Parked.Selected> selected = engine.store().parked().select(attachment, key, null, until, Parked.UNBOUNDED);
-        long entities = engine.store().parked().requestSelected(attachment, selected, Action.REQUEUE);
-        engine.changed();
-        return entities;
+        return changed(engine.store().parked().requestSelected(attachment, selected, Action.REQUEUE));
     }
 
     @Override
@@ -313,9 +305,7 @@ public record DefaultChildren<T>(Engine<T> engine, UnaryOperator<ChildSpec<T>> b
     @Override
     public OptionalLong discardReviewed(
             String child, @Nullable String cause, @Nullable EntityRef entity, String token) {
-        OptionalLong entities = reviews(child, cause, entity).discard(Objects.requireNonNull(token, "token"));
-        engine.changed();
-        return entities;
+        return changed(reviews(child, cause, entity).discard(Objects.requireNonNull(token, "token")));
     }
 
     private ParkedReviews reviews(String child, @Nullable String cause, @Nullable EntityRef entity) {
@@ -324,9 +314,12 @@ public record DefaultChildren<T>(Engine<T> engine, UnaryOperator<ChildSpec<T>> b
     }
 
     private long request(String child, Selection selection, Action wish) {
-        long entities = engine.store().parked().request(attached(child), selection, wish);
+        return changed(engine.store().parked().request(attached(child), selection, wish));
+    }
+
+    private <R> R changed(R result) {
         engine.changed();
-        return entities;
+        return result;
     }
 
     @Override
@@ -393,15 +386,16 @@ public record DefaultChildren<T>(Engine<T> engine, UnaryOperator<ChildSpec<T>> b
     private Stored stored(String child) {
         Objects.requireNonNull(child, "child");
         List<Stored> all = attachments().all();
+        Optional<String> renamed = DeclarationChanges.currentName(child, all)
+                .map(current -> "any more: it was renamed to '" + current + "'");
+        return require(child, all, renamed.orElse("in the database: check the name"));
+    }
+
+    static Stored require(String child, List<Stored> all, String remedy) {
         return all.stream()
                 .filter(stored -> stored.attachment().child().equals(child))
                 .findFirst()
-                .orElseThrow(() -> unknown(
-                        child,
-                        all,
-                        DeclarationChanges.currentName(child, all)
-                                .map(current -> "any more: it was renamed to '" + current + "'")
-                                .orElse("in the database: check the name")));
+                .orElseThrow(() -> unknown(child, all, remedy));
     }
 
     private void declared(String child) {

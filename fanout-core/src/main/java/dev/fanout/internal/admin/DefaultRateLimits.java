@@ -61,10 +61,7 @@ public record DefaultRateLimits(Engine<?> engine) implements RateLimits {
         List<Stored> candidates = engine.requireOpen().attachments().all().stream()
                 .filter(stored -> mayBeDetached || stored.state() != Attachments.State.DETACHED)
                 .toList();
-        return candidates.stream()
-                .filter(stored -> stored.attachment().child().equals(child))
-                .findFirst()
-                .orElseThrow(() -> DefaultChildren.unknown(child, candidates, "that is attached: check the name"));
+        return DefaultChildren.require(child, candidates, "that is attached: check the name");
     }
 
     private RateLimitRecords records() {

@@ -18,7 +18,6 @@ import dev.fanout.internal.rebuild.RebuildPlanner;
 import dev.fanout.internal.retention.HistoryRules;
 import dev.fanout.internal.runtime.ArgumentChecks;
 import dev.fanout.internal.runtime.AsyncCalls;
-import dev.fanout.internal.store.Attachments;
 import dev.fanout.internal.store.DocumentOperations;
 import dev.fanout.internal.store.Layout;
 import dev.fanout.internal.store.Platform;
@@ -296,10 +295,7 @@ public record DefaultRebuilds<T>(Engine<T> engine, BiConsumer<T, List<Append>> a
     private RebuildRecords known(String child) {
         Objects.requireNonNull(child, "child");
         Storage<T> store = engine.requireOpen();
-        List<Attachments.Stored> all = store.attachments().all();
-        if (all.stream().noneMatch(stored -> stored.attachment().child().equals(child))) {
-            throw DefaultChildren.unknown(child, all, "in the database: check the name");
-        }
+        DefaultChildren.require(child, store.attachments().all(), "in the database: check the name");
         return store.rebuilds();
     }
 }

@@ -64,7 +64,7 @@ final class PendingLossFinder {
                         name + " has lost events",
                         "retention removed " + count(lost, "event") + " before it read them",
                         (child.paused() ? "Run `fanout resume " + name + "`" : "Let it run again")
-                                + (canRebuild(child)
+                                + (canRebuild(child, live)
                                         ? ", and then run `fanout rebuild " + name + "`."
                                         : ". Only if losing these events is acceptable, then run `fanout resolve lost_records "
                                                 + name + "`.")));
@@ -85,7 +85,7 @@ final class PendingLossFinder {
                                 + "`. Let the instance catch up, and repair what its consumer missed."));
     }
 
-    private boolean canRebuild(Attachment child) {
+    static boolean canRebuild(Attachment child, List<Node> live) {
         return child.isProjection() && live.stream().noneMatch(node -> Announcements.lacksReset(node, child.child()));
     }
 

@@ -17,7 +17,6 @@ import dev.fanout.internal.store.Leases.Node;
 import dev.fanout.internal.store.Leases.Survey;
 import dev.fanout.internal.store.Promotions;
 import dev.fanout.internal.store.Storage;
-import dev.fanout.internal.topology.Announcements;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
@@ -125,21 +124,16 @@ final class RebuildProblemFinder {
             return Optional.empty();
         }
         long lost = child.sum(Status.Child::lost);
+        Optional<String> drillDifference = child.partitions().stream()
+                .flatMap(partition -> partition.drill().flatMap(Status.Drill::difference).stream())
+                .findFirst();
         String cause = lost > 0
                 ? "retention removed " + count(lost, "event") + " before it read them"
-                : child.partitions().stream()
-                        .flatMap(partition -> partition.drill().flatMap(Status.Drill::difference).stream())
-                        .findFirst()
+                : drillDifference
                         .map(difference -> "a drill found a difference: " + firstLine(difference))
                         .orElse(
                                 "the database was restored, its data was emptied, a rebuild was cancelled or forced, or another filter skipped events");
-        boolean isExpected = lost > 0
-                && heldLogs.dropsBehind(child.attachment())
-                && child.partitions().stream()
-                        .noneMatch(partition -> partition
-                                .drill()
-                                .flatMap(Status.Drill::difference)
-                                .isPresent());
+        boolean isExpected = lost > 0 && heldLogs.dropsBehind(child.attachment()) && drillDifference.isEmpty();
         if (latest.filter(last -> last.form() == Rebuild.Form.IN_PLACE && last.state() == Rebuild.State.CANCELLED)
                 .isPresent()) {
             isExpected = false;
@@ -154,8 +148,7 @@ final class RebuildProblemFinder {
         ProblemKind kind = lost > 0 ? ProblemKind.LOST_RECORDS : ProblemKind.NEEDS_REBUILD;
         String resolve = "`fanout resolve " + kind.id();
         String accept = " Only if losing the events is acceptable, run " + resolve + " " + name + "`";
-        String remedy = child.attachment().isProjection()
-                        && live.stream().noneMatch(node -> Announcements.lacksReset(node, name))
+        String remedy = PendingLossFinder.canRebuild(child.attachment(), live)
                 ? "Run `fanout rebuild " + name + "`." + accept + " instead."
                 : "It has no reset(): check its effects." + accept + " or " + resolve + " --all`.";
         if (unconfirmed == null) {

@@ -30,7 +30,12 @@ public record StreamDeletion<T>(Engine<T> engine) {
      */
     public void delete(String stream) {
         Attachments attachments = engine.requireOpen().attachments();
-        checkDeclared(stream);
+        if (isDeclared(stream)) {
+            throw new DeletionRefusedException(
+                    stream,
+                    "this process declares it, so that its appends may still go there; remove it from the declarations of"
+                            + " every process first");
+        }
         int batch = engine.engineConfig().settings().slabRecords();
         Set<String> deletedChildren = childNames(attachments);
         long removed = 0;
@@ -67,8 +72,7 @@ public record StreamDeletion<T>(Engine<T> engine) {
                                 .filter(one -> one.attachment().stream() == own.no())
                                 .count()
                         == 1)
-                .filter(own -> engine.engineConfig().streams().stream()
-                        .noneMatch(spec -> spec.name().equals(own.name())))
+                .filter(own -> !isDeclared(own.name()))
                 .filter(own -> !engine.store().pruning().policies().containsKey(own.no()))
                 .forEach(own -> delete(own.name()));
     }
@@ -82,15 +86,8 @@ public record StreamDeletion<T>(Engine<T> engine) {
         return names;
     }
 
-    private void checkDeclared(String stream) {
-        boolean declared =
-                engine.engineConfig().streams().stream().map(StreamSpec::name).anyMatch(stream::equals);
-        if (declared) {
-            throw new DeletionRefusedException(
-                    stream,
-                    "this process declares it, so that its appends may still go there; remove it from the declarations of"
-                            + " every process first");
-        }
+    private boolean isDeclared(String stream) {
+        return engine.engineConfig().streams().stream().map(StreamSpec::name).anyMatch(stream::equals);
     }
 
     private void refuse(String stream, Deletion answer) {

@@ -38,14 +38,14 @@ final class HistoryPolicyPruner {
     private static final int PAUSES_BEFORE_REPORT = 60;
 
     private final Storage<?> store;
-    private final Duration pause;
+    private final Duration reportAfter;
     private final ScanSchedule schedule;
     private final Map<List<Integer>, Long> positions = new LinkedHashMap<>();
     private final Set<List<Integer>> waiting = new HashSet<>();
     private final Set<String> holders = new HashSet<>();
     private final Map<String, Long> heldSince = new HashMap<>();
 
-    private HistoryRules rules = new HistoryRules(Map.of());
+    private HistoryRules rules = HistoryRules.NONE;
     private long searched;
     private long horizon;
     private boolean inPass;
@@ -53,7 +53,7 @@ final class HistoryPolicyPruner {
 
     HistoryPolicyPruner(Storage<?> store, Duration pause) {
         this.store = store;
-        this.pause = pause;
+        this.reportAfter = pause.multipliedBy(PAUSES_BEFORE_REPORT);
         this.schedule = new ScanSchedule(store.platform(), pause);
     }
 
@@ -131,7 +131,7 @@ final class HistoryPolicyPruner {
             }
         }
         adoptedUnder = lease;
-        rules = new HistoryRules(Map.of()); // the next step resumes where the previous owner stopped
+        rules = HistoryRules.NONE; // the next step resumes where the previous owner stopped
     }
 
     /** Returns whether a hold shows in the status. */
@@ -140,8 +140,7 @@ final class HistoryPolicyPruner {
     }
 
     private long reportedIfHeldSince() {
-        return store.platform().nanoTime()
-                - pause.multipliedBy(PAUSES_BEFORE_REPORT).toNanos();
+        return store.platform().nanoTime() - reportAfter.toNanos();
     }
 
     private void reportHolders() {
@@ -154,8 +153,8 @@ final class HistoryPolicyPruner {
         }
         for (String child : holders) {
             Duration held = Duration.ofNanos(now - heldSince.computeIfAbsent(child, first -> now));
-            if (held.compareTo(pause.multipliedBy(PAUSES_BEFORE_REPORT)) >= 0) {
-                store.lag().report(held(child), pause.multipliedBy(PAUSES_BEFORE_REPORT));
+            if (held.compareTo(reportAfter) >= 0) {
+                store.lag().report(held(child), reportAfter);
             }
         }
         holders.clear();
