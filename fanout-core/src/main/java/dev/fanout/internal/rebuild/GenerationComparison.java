@@ -2,6 +2,7 @@
 package dev.fanout.internal.rebuild;
 
 import dev.fanout.EntityRef;
+import dev.fanout.Inspectable;
 import dev.fanout.internal.runtime.SanitizingLogger;
 import dev.fanout.internal.store.History.Numbered;
 import dev.fanout.internal.store.Layout.Attachment;
@@ -47,7 +48,7 @@ public final class GenerationComparison {
     /** The positions of the serving cursors when the comparison began. */
     private final long[] began;
 
-    private final GenerationReader generationReader;
+    private final Inspectable<?> generations;
 
     private final List<Numbered> suspects = new ArrayList<>();
     private final List<EntityRef> differing = new ArrayList<>();
@@ -63,14 +64,6 @@ public final class GenerationComparison {
         IN_APPEND_ORDER,
         /** By entity, although the child may rely on the append order. */
         UNORDERED
-    }
-
-    /** Reads entities from a generation. */
-    @FunctionalInterface
-    public interface GenerationReader {
-
-        /** Returns a generation's state of an entity, as any value that supports {@code equals}. */
-        Optional<?> read(int generation, EntityRef entity) throws Exception;
     }
 
     /**
@@ -90,7 +83,7 @@ public final class GenerationComparison {
             long older,
             long lastEntity,
             Replay replay,
-            GenerationReader generationReader) {
+            Inspectable<?> generations) {
         this.store = store;
         this.partitions = partitions;
         this.serving = serving;
@@ -101,7 +94,7 @@ public final class GenerationComparison {
         this.began = IntStream.range(0, partitions)
                 .mapToLong(at -> position(serving, at))
                 .toArray();
-        this.generationReader = generationReader;
+        this.generations = generations;
     }
 
     /** Compares one page, or rechecks the differences. Returns whether the comparison is complete. */
@@ -183,8 +176,7 @@ public final class GenerationComparison {
 
     private boolean isSame(EntityRef entity) throws Exception {
         return Objects.equals(
-                generationReader.read(serving.generation(), entity),
-                generationReader.read(shadow.generation(), entity));
+                generations.read(serving.generation(), entity), generations.read(shadow.generation(), entity));
     }
 
     /** Describes the differences; empty if there are none. */
