@@ -2,11 +2,9 @@
 package dev.fanout.internal.log;
 
 import dev.fanout.internal.store.Cursors;
-import dev.fanout.internal.store.Log;
 import dev.fanout.internal.store.LogRecord;
 import dev.fanout.internal.store.Storage;
 import java.util.List;
-import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
@@ -36,10 +34,5 @@ public record CursorStoreAccess<T>(
     /** Returns a copy that reads a sequential source, such as the history, in place of the log. */
     public CursorStoreAccess<T> paged(RecordSource pages, Cursors<T> pagedCursors) {
         return new CursorStoreAccess<>(storage, pages, pagedCursors, RecordSourceKind.HISTORY, records -> {});
-    }
-
-    /** Returns the store's probes, if the cursor reads the log. */
-    public Optional<Log> logProbes() {
-        return source == RecordSourceKind.HISTORY ? Optional.empty() : Optional.of(storage.log());
     }
 }

@@ -156,9 +156,7 @@ public final class PartitionReader {
         if (pageEnds.size() < 2 || source.needsVerification() || logCache.isOneRun(partition, pageEnds)) {
             return Optional.empty();
         }
-        boolean intact = store.logProbes()
-                .filter(stored -> stored.containsAll(partition, pageEnds))
-                .isPresent();
+        boolean intact = store.storage().log().containsAll(partition, pageEnds);
         return intact
                 ? Optional.empty()
                 : pageEnds.stream().filter(this::isUndone).findFirst();
