@@ -73,7 +73,7 @@ public final class PeriodicWorker extends ForwardingWorker {
     @Override
     public NextStep step() throws Exception {
         String topic = work.topic();
-        if (topic == null || !holdsLease()) {
+        if (topic == null || !partition.isHeld()) {
             return deliverAndStep();
         }
         boolean due = partition.now() - dueAt >= 0 || (failures == 0 && expected.get());
@@ -86,7 +86,7 @@ public final class PeriodicWorker extends ForwardingWorker {
 
     private NextStep deliverAndStep() throws Exception {
         NextStep next = delivery.step();
-        if (!holdsLease()) {
+        if (!partition.isHeld()) {
             return next;
         }
         if (partition.now() - stepDueAt >= 0) {
@@ -99,7 +99,7 @@ public final class PeriodicWorker extends ForwardingWorker {
     private void poll(String topic) {
         boolean announced = expected.getAndSet(false);
         // The lease can end during the probe. The poll then stays due.
-        if (!announced && !(probe(topic) && holdsLease())) {
+        if (!announced && !(probe(topic) && partition.isHeld())) {
             return;
         }
         boolean busy = partition.now() - busyUntil < 0;
@@ -141,10 +141,6 @@ public final class PeriodicWorker extends ForwardingWorker {
                 new CallWatchdog(partition.platform(), work.callTimeout(partition.settings()), reporter)) {
             return watchdog.call(null, action::get);
         }
-    }
-
-    private boolean holdsLease() {
-        return partition.isHeld();
     }
 
     private void schedule(long nanos) {

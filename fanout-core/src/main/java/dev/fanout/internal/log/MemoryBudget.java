@@ -69,12 +69,8 @@ public final class MemoryBudget {
     static long weight(List<LogRecord> records) {
         long sum = 0;
         for (LogRecord record : records) {
-            sum += weight(record);
+            sum += (long) record.size() + OVERHEAD;
         }
         return sum;
-    }
-
-    static long weight(LogRecord record) {
-        return (long) record.size() + OVERHEAD;
     }
 }

@@ -95,7 +95,7 @@ final class BackfillCutoff {
                                 !has(record) && !record.event().occurredAt().isAfter(attached.at())));
     }
 
-    private static List<Long> entitiesOf(List<LogRecord> page) {
+    static List<Long> entitiesOf(List<LogRecord> page) {
         return page.stream().map(LogRecord::entityNo).distinct().toList();
     }
 

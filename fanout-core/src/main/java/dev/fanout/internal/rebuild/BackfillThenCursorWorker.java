@@ -128,16 +128,14 @@ public final class BackfillThenCursorWorker implements Worker {
     }
 
     private NextStep backfill(Rebuilding now) throws Exception {
-        PartitionBackfill<?> known = partitionBackfill;
-        if (known == null) {
-            known = backfillFactory.of(now);
-            if (known == null) {
+        if (partitionBackfill == null) {
+            partitionBackfill = backfillFactory.of(now);
+            if (partitionBackfill == null) {
                 return NextStep.NOW;
             }
-            partitionBackfill = known;
         }
-        NextStep next = known.step();
-        backfilled = known.isComplete();
+        NextStep next = partitionBackfill.step();
+        backfilled = partitionBackfill.isComplete();
         return backfilled ? NextStep.NOW : next;
     }
 }

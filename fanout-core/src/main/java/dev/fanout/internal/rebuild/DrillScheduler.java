@@ -72,17 +72,14 @@ public record DrillScheduler<T>(Storage<T> store, EngineConfig<T> engineConfig, 
      */
     private boolean hasCompleteHistory(ChildSpec<T> child) {
         Layout layout = store.leases().survey().layout();
-        if (layout.attachment(child.name()).isEmpty()) {
+        Layout.Attachment attached = layout.attachment(child.name()).orElse(null);
+        if (attached == null) {
             return false;
         }
         UpstreamChain chain = UpstreamChain.to(child, engineConfig, childRegistry, layout);
-        return layout.attachment(child.name())
-                .filter(attached -> chain.unknown().isEmpty())
-                .filter(attached ->
-                        HistoryGaps.find(store, layout, child.name(), chain).isEmpty())
-                .filter(attached ->
-                        Upstream.roots(attached, store.attachments().all()).size() == 1)
-                .isPresent();
+        return chain.unknown().isEmpty()
+                && HistoryGaps.find(store, layout, child.name(), chain).isEmpty()
+                && Upstream.roots(attached, store.attachments().all()).size() == 1;
     }
 
     private void begin(ChildSpec<T> child) {

@@ -202,7 +202,7 @@ final class GainChecker<T> {
             Predicate<Event> gained = event -> isGained(
                     event.type(), !gain.entityTypes().contains(event.entity().type()));
             boolean ordered = planner.orderedHistory(spec, child, layout).isPresent();
-            Optional<String> unrouted = HistoryGaps.findUnroutedAmong(store, root, gained, upcasters, ordered);
+            Optional<String> unrouted = HistoryGaps.findUnrouted(store, root, gained, upcasters, ordered);
             String inclusion = unrouted.isPresent() ? HistoryGaps.inclusion(store, root) : "";
             Optional<String> stored = missing.isEmpty()
                     ? unrouted

@@ -45,7 +45,6 @@ public final class PartitionBackfill<T> {
     private final BackfillTarget target;
     private final ResumableHistoryLogAdapter reader;
     private final BackfillCheckpointAdapter<T> cursors;
-    private final CompactionCheck compactionCheck;
     private final LogCache logCache;
     private final CursorWorker worker;
     private final CursorContext cursorContext;
@@ -95,7 +94,7 @@ public final class PartitionBackfill<T> {
         this.seenErasures = cursorContext.erasures().get();
         this.partition = target.partition().partition();
         this.target = target;
-        this.compactionCheck = new CompactionCheck(store, target, childRuntime, ordered != null);
+        var compactionCheck = new CompactionCheck(store, target, childRuntime, ordered != null);
         var evidence =
                 new BackfillEvidence(store, target, cursorContext.settings().undecidedFor());
         this.reader = new ResumableHistoryLogAdapter(
