@@ -298,7 +298,7 @@ public final class CursorReporter implements HangListener {
         return node.failureBuffer().warnings().hasWarnedInContext(attachment.declared(), event);
     }
 
-    private void warnThrottled(String what, String format, @Nullable Object... arguments) {
+    void warnThrottled(String what, String format, @Nullable Object... arguments) {
         node.failureBuffer().warnings().warn(LOG, "child=" + child + " " + what, format, arguments);
     }
 

@@ -27,6 +27,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.function.LongBinaryOperator;
+import java.util.function.Predicate;
 
 /**
  * The events that the owner of a partition holds in memory, by entity. An event is <em>admitted</em>, waits for a call of
@@ -339,21 +340,19 @@ public final class Window {
 
     /** Drops the events of failing tenants that are ready for a first attempt, and returns them. */
     public synchronized List<LogRecord> evictFailingTenants() {
-        List<LogRecord> evicted = new ArrayList<>();
-        for (EntityQueue entity : List.copyOf(entities.values())) {
-            boolean isFirst = entity.state == State.READY && entity.turn == Turn.FIRST_ATTEMPT;
-            if (isFirst && entity.redeliveredVersion == 0 && ready.isFailing(entity.tenant)) {
-                evicted.addAll(evict(entity.entityNo));
-            }
-        }
-        return evicted;
+        return evictWhere(entity ->
+                entity.state == State.READY && entity.turn == Turn.FIRST_ATTEMPT && ready.isFailing(entity.tenant));
     }
 
     /** Drops a tenant's waiting events, apart from parked ones, and returns them. No call may be running. */
     public synchronized List<LogRecord> evictTenant(String tenant) {
+        return evictWhere(entity -> entity.tenant.equals(tenant));
+    }
+
+    private List<LogRecord> evictWhere(Predicate<EntityQueue> selected) {
         List<LogRecord> evicted = new ArrayList<>();
         for (EntityQueue entity : List.copyOf(entities.values())) {
-            if (entity.tenant.equals(tenant) && entity.redeliveredVersion == 0) {
+            if (entity.redeliveredVersion == 0 && selected.test(entity)) {
                 evicted.addAll(evict(entity.entityNo));
             }
         }

@@ -136,7 +136,7 @@ public final class LogCache {
             partition.awaited = false;
             put(at, asOf == clearCount ? records : List.of(), run);
         }
-        notifyReaders(at);
+        notifyReaders(at, Long.MAX_VALUE);
     }
 
     /**
@@ -150,11 +150,7 @@ public final class LogCache {
                 partition.notificationCount++;
             }
         }
-        for (CacheReader cacheReader : readers) {
-            if (cacheReader.partition().equals(at) && cacheReader.position() < head) {
-                cacheReader.onLogAdvanced();
-            }
-        }
+        notifyReaders(at, head);
     }
 
     /** Returns the head that {@link #onLogAdvanced} received last. */
@@ -360,22 +356,15 @@ public final class LogCache {
             int begin = (int) Math.min(rest.size(), covered - first);
             int end = after == null ? rest.size() : (int) Math.min(rest.size(), after - first);
             if (begin < end) {
-                add(
-                        at,
-                        new CachedBatch(
-                                List.copyOf(rest.subList(begin, end)),
-                                MemoryBudget.weight(rest.subList(begin, end)),
-                                run));
+                List<LogRecord> part = List.copyOf(rest.subList(begin, end));
+                CachedBatch batch = new CachedBatch(part, MemoryBudget.weight(part), run);
+                batches.put(batch.first(), batch);
+                lruOrder.put(new BatchKey(at, batch.first()), batch);
+                bytes += batch.bytes();
             }
             rest = rest.subList(Math.max(begin, end), rest.size());
         }
         evict();
-    }
-
-    private void add(StreamPartition at, CachedBatch batchReader) {
-        cachedPartition(at).batches.put(batchReader.first(), batchReader);
-        lruOrder.put(new BatchKey(at, batchReader.first()), batchReader);
-        bytes += batchReader.bytes();
     }
 
     private void evict() {
@@ -394,9 +383,9 @@ public final class LogCache {
         return partitions.computeIfAbsent(at, p -> new CachedPartition());
     }
 
-    private void notifyReaders(StreamPartition at) {
+    private void notifyReaders(StreamPartition at, long before) {
         for (CacheReader cacheReader : readers) {
-            if (cacheReader.partition().equals(at)) {
+            if (cacheReader.partition().equals(at) && cacheReader.position() < before) {
                 cacheReader.onLogAdvanced();
             }
         }

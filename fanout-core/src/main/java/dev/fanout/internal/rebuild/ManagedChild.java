@@ -7,7 +7,7 @@ import dev.fanout.internal.store.EmptiedSchemas;
 import dev.fanout.internal.store.Layout;
 import dev.fanout.internal.store.Parked.Action;
 import dev.fanout.internal.store.Parked.Selection;
-import dev.fanout.internal.store.Storage;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
 
@@ -35,23 +35,16 @@ record ManagedChild(RebuildPlanner<?> planner, String name) implements ManagedSt
 
     @Override
     public int generation() {
-        return planner.store()
-                .leases()
-                .survey()
-                .layout()
-                .attachment(name)
-                .map(Layout.Attachment::generation)
-                .orElse(0);
+        return attachment().map(Layout.Attachment::generation).orElse(0);
     }
 
     @Override
     public void requeueParked() {
-        Storage<?> store = planner.store();
-        store.leases()
-                .survey()
-                .layout()
-                .attachment(name)
-                .ifPresent(child -> store.parked().request(child, Selection.ALL, Action.REQUEUE));
+        attachment().ifPresent(child -> planner.store().parked().request(child, Selection.ALL, Action.REQUEUE));
+    }
+
+    private Optional<Layout.Attachment> attachment() {
+        return planner.store().leases().survey().layout().attachment(name);
     }
 
     @Override

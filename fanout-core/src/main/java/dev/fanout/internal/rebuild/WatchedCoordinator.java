@@ -5,6 +5,7 @@ import dev.fanout.Rebuild.State;
 import dev.fanout.Status.Problem;
 import dev.fanout.internal.lag.StallReporter;
 import dev.fanout.internal.problem.ProblemKind;
+import dev.fanout.internal.runtime.ForwardingWorker;
 import dev.fanout.internal.runtime.NextStep;
 import dev.fanout.internal.runtime.Worker;
 import dev.fanout.internal.store.Layout.Rebuilding;
@@ -19,11 +20,10 @@ import org.jspecify.annotations.Nullable;
  * Reports a coordinator whose steps fail or hang while it compares or drops a generation. No event waits in those
  * states, so the lag does not show it.
  */
-final class WatchedCoordinator implements Worker {
+final class WatchedCoordinator extends ForwardingWorker {
     private static final Duration STALLED_AFTER = Duration.ofMinutes(1);
     private static final String NO_RETURN = "a call has not returned";
 
-    private final Worker coordinator;
     private final Rebuilding rebuild;
     private final Platform platform;
     private final StallReporter reporter;
@@ -33,7 +33,7 @@ final class WatchedCoordinator implements Worker {
     private record Unfinished(long since, String cause) {}
 
     private WatchedCoordinator(Worker coordinator, Rebuilding rebuild, Storage<?> store) {
-        this.coordinator = coordinator;
+        super(coordinator);
         this.rebuild = rebuild;
         this.platform = store.platform();
         this.reporter = new StallReporter(store, this::problem);
@@ -51,7 +51,7 @@ final class WatchedCoordinator implements Worker {
         Unfinished current = Objects.requireNonNullElse(unfinished, new Unfinished(platform.nanoTime(), NO_RETURN));
         unfinished = current;
         try {
-            NextStep next = coordinator.step();
+            NextStep next = delivery.step();
             unfinished = null;
             return next;
         } catch (Throwable failure) {
@@ -75,11 +75,6 @@ final class WatchedCoordinator implements Worker {
     @Override
     public void finish() {
         reporter.stop();
-        coordinator.finish();
-    }
-
-    @Override
-    public String name() {
-        return coordinator.name();
+        super.finish();
     }
 }
