@@ -27,11 +27,10 @@ import java.time.ZonedDateTime;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /** Reads and writes with Jackson 2. Safe for use by many threads. */
-public final class Jackson2Codec implements Codec, BoundedEncoder, MemberEncoder, PropertyNames {
+public final class Jackson2Codec extends JacksonCodec {
 
     private static final String UNWRAPPED = "mapper.copy().disable(SerializationFeature.WRAP_ROOT_VALUE)"
             + ".disable(DeserializationFeature.UNWRAP_ROOT_VALUE)";
@@ -43,16 +42,6 @@ public final class Jackson2Codec implements Codec, BoundedEncoder, MemberEncoder
     /** Validates strictly, because a lenient application mapper accepts text that PostgreSQL rejects. */
     private final JsonFactory strict;
 
-    private final Map<Type, Optional<String>> lostOnRead = new ConcurrentHashMap<>();
-    private final RoundTripCheck roundTrips = new RoundTripCheck(
-            this::write,
-            this::writeWithoutToString,
-            this::decodeUnchecked,
-            type -> new Jackson2DecodeCheck(mapper()).problem(type),
-            this);
-
-    private final RenamedPropertyCheck renames =
-            new RenamedPropertyCheck(this::writeWithNulls, json -> decode(json, Map.class));
     private volatile @Nullable ObjectMapper withNulls;
 
     /** Creates a codec with its own mapper and the modules found on the class path. */
@@ -142,21 +131,21 @@ public final class Jackson2Codec implements Codec, BoundedEncoder, MemberEncoder
     }
 
     @Override
-    public String encode(@Nullable Object value) {
-        String json = write(value);
-        check(json);
-        roundTrips.check(value, json);
-        return json;
+    String write(@Nullable Object value, Style style) {
+        ObjectWriter writer = switch (style) {
+            case DEFAULT -> mapper.writer();
+            case WITHOUT_ROOT_NAME -> mapper.writer().withoutRootName();
+            case WITHOUT_TO_STRING -> mapper.writer().without(SerializationFeature.WRITE_ENUMS_USING_TO_STRING);
+            case WITH_NULLS -> withNulls().writer();
+        };
+        try {
+            return writer.writeValueAsString(value);
+        } catch (JsonProcessingException failure) {
+            throw JacksonExceptionRedactor.wrap("it can't be written as JSON", failure);
+        }
     }
 
-    @Override
-    public String encodeMember(Object value) {
-        String json = write(mapper.writer().withoutRootName(), value);
-        roundTrips.check(value, json);
-        return json;
-    }
-
-    private String writeWithNulls(Object value) {
+    private ObjectMapper withNulls() {
         ObjectMapper writer = withNulls;
         if (writer == null) {
             JsonInclude.Include values = mapper.getSerializationConfig()
@@ -167,23 +156,7 @@ public final class Jackson2Codec implements Codec, BoundedEncoder, MemberEncoder
                     : new MapperCopy(mapper).setDefaultPropertyInclusion(JsonInclude.Include.ALWAYS);
             withNulls = writer;
         }
-        return write(writer.writer(), value);
-    }
-
-    private String write(@Nullable Object value) {
-        return write(mapper.writer(), value);
-    }
-
-    private String writeWithoutToString(Object value) {
-        return write(mapper.writer().without(SerializationFeature.WRITE_ENUMS_USING_TO_STRING), value);
-    }
-
-    private static String write(ObjectWriter writer, @Nullable Object value) {
-        try {
-            return writer.writeValueAsString(value);
-        } catch (JsonProcessingException failure) {
-            throw JacksonExceptionRedactor.wrap("it can't be written as JSON", failure);
-        }
+        return writer;
     }
 
     @Override
@@ -197,52 +170,36 @@ public final class Jackson2Codec implements Codec, BoundedEncoder, MemberEncoder
             }
             throw JacksonExceptionRedactor.wrap("it can't be written as JSON", failure);
         }
-        String json = buffer.toString();
-        check(json);
-        roundTrips.check(value, json);
-        return json;
+        return checked(value, buffer.toString());
     }
 
     @Override
-    @SuppressWarnings("unchecked") // Class.cast would reject the wrapper of a primitive type.
-    public <P> @Nullable P decode(String json, Class<P> type) {
-        return (P) decodeGeneric(json, type);
-    }
-
-    @Override
-    public @Nullable Object decodeGeneric(String json, Type type) {
-        roundTrips.checkEnums(type);
-        return decodeUnchecked(json, type);
-    }
-
-    private @Nullable Object decodeUnchecked(String json, Type type) {
-        Optional<String> problem =
-                lostOnRead.computeIfAbsent(type, _ -> new Jackson2DecodeCheck(mapper).lostFields(type));
-        if (problem.isPresent() && PayloadClasses.hasContent(json)) {
-            throw PayloadClasses.undecodable(type.getTypeName(), problem.get());
-        }
+    @Nullable
+    Object read(String json, Type type) {
         try {
-            return renames.decode(json, () -> read(json, type));
+            JavaType target = mapper.constructType(type);
+            return mapper.getDeserializationConfig().useRootWrapping()
+                            && Trees.includesWrapper(target.getRawClass(), json)
+                    ? mapper.readerFor(target).withoutRootName().readValue(json)
+                    : mapper.readValue(json, target);
         } catch (JsonProcessingException failure) {
             throw JacksonExceptionRedactor.wrap("JSON does not fit " + type.getTypeName(), failure);
         }
     }
 
-    private @Nullable Object read(String json, Type type) throws JsonProcessingException {
-        JavaType target = mapper.constructType(type);
-        return mapper.getDeserializationConfig().useRootWrapping() && Trees.includesWrapper(target.getRawClass(), json)
-                ? mapper.readerFor(target).withoutRootName().readValue(json)
-                : mapper.readValue(json, target);
+    @Override
+    Optional<String> decodeProblem(Type type) {
+        return new Jackson2DecodeCheck(mapper).problem(type);
+    }
+
+    @Override
+    Optional<String> lostFields(Type type) {
+        return new Jackson2DecodeCheck(mapper).lostFields(type);
     }
 
     @Override
     public Set<String> writtenNames(Class<?> type) {
         return new Jackson2DecodeCheck(mapper).writtenNames(type);
-    }
-
-    @Override
-    public void checkSealedFields(Class<?> type) {
-        roundTrips.checkSealedFields(type);
     }
 
     @Override
@@ -258,7 +215,7 @@ public final class Jackson2Codec implements Codec, BoundedEncoder, MemberEncoder
     @Override
     public void checkDecodable(Type type) {
         roundTrips.checkEnums(type);
-        Optional<String> problem = new Jackson2DecodeCheck(mapper).problem(type);
+        Optional<String> problem = decodeProblem(type);
         if (problem.isPresent()) {
             throw PayloadClasses.undecodable(type.getTypeName(), problem.get());
         }

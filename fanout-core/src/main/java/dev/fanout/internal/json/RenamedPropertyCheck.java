@@ -14,7 +14,6 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicIntegerArray;
-import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -30,28 +29,21 @@ final class RenamedPropertyCheck {
     private static final int FIRST = 16;
     private static final int SAMPLE = 1_024;
 
-    interface Decoder<P, X extends Exception> {
-        @Nullable
-        P decode() throws X;
-    }
-
-    private final Function<Object, String> encoder;
-    private final Function<String, @Nullable Object> parser;
+    private final JacksonCodec codec;
 
     /** The live and the replayed payloads of each class. */
     private final Map<Class<?>, AtomicIntegerArray> counts = new ConcurrentHashMap<>();
 
     private final Set<Class<?>> finished = ConcurrentHashMap.newKeySet();
 
-    /** The encoder MUST write null values. The parser returns maps, lists and scalars. */
-    RenamedPropertyCheck(Function<Object, String> encoder, Function<String, @Nullable Object> parser) {
-        this.encoder = encoder;
-        this.parser = parser;
+    RenamedPropertyCheck(JacksonCodec codec) {
+        this.codec = codec;
     }
 
     /** Decodes JSON. It compares a second copy, because a getter may change its object, and only if a name matches no field. */
-    <P, X extends Exception> @Nullable P decode(String json, Decoder<P, X> decoder) throws X {
-        P value = decoder.decode();
+    @Nullable
+    Object decode(String json, Type target) {
+        Object value = codec.read(json, target);
         if (value == null || value instanceof Map || !json.startsWith("{")) {
             return value;
         }
@@ -60,11 +52,12 @@ final class RenamedPropertyCheck {
                 .getAndIncrement(HandlerCall.isReplay() ? 1 : 0);
         if ((count % SAMPLE == 0 || (count > 0 && count < FIRST)) && !finished.contains(type)) {
             try {
-                Object stored = parser.apply(json);
+                Object stored = codec.decode(json, Map.class);
                 Set<String> fields = new HashSet<>();
                 addFields(type, fields, new HashSet<>());
                 if (hasOtherName(stored, fields)) {
-                    compare(type, stored, parser.apply(encoder.apply(Objects.requireNonNull(decoder.decode()))));
+                    Object copy = Objects.requireNonNull(codec.read(json, target));
+                    compare(type, stored, codec.decode(codec.write(copy, JacksonCodec.Style.WITH_NULLS), Map.class));
                 }
             } catch (Exception | AssertionError | LinkageError | StackOverflowError onlyForReading) {
                 finished.add(type);

@@ -20,8 +20,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiConsumer;
-import java.util.function.BiFunction;
-import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -36,9 +34,7 @@ import org.slf4j.LoggerFactory;
  */
 final class RoundTripCheck {
 
-    private final Function<Object, String> encoder;
-    private final BiFunction<String, Class<?>, @Nullable Object> decoder;
-    private final PropertyNames names;
+    private final JacksonCodec codec;
     private final Map<Type, Optional<String>> enumProblems = new ConcurrentHashMap<>();
     private final TypeInfoCheck typeInfo;
     private final ScalarCheck scalars;
@@ -48,17 +44,10 @@ final class RoundTripCheck {
     /** A decoded object, with the JSON properties of the original and its own. */
     private record Copy(Object value, Map<?, ?> before, Map<?, ?> after) {}
 
-    RoundTripCheck(
-            Function<Object, String> encoder,
-            Function<Object, String> withoutToString,
-            BiFunction<String, Class<?>, @Nullable Object> decoder,
-            Function<Class<?>, Optional<String>> decodeProblem,
-            PropertyNames names) {
-        this.names = names;
-        this.encoder = encoder;
-        this.decoder = decoder;
-        this.typeInfo = new TypeInfoCheck(decodeProblem, this::decodes, names);
-        this.scalars = new ScalarCheck(encoder, withoutToString, decoder);
+    RoundTripCheck(JacksonCodec codec) {
+        this.codec = codec;
+        this.typeInfo = new TypeInfoCheck(codec);
+        this.scalars = new ScalarCheck(codec);
     }
 
     /** Adds a class that Jackson writes as a bean. Objects of other classes are not inspected. */
@@ -76,7 +65,7 @@ final class RoundTripCheck {
             Set<Class<?>> visited = new HashSet<>();
             List.copyOf(found)
                     .forEach(root -> visitFields(
-                            root, visited, owner -> !names.propertyNames(owner).isEmpty(), (owner, field) -> {
+                            root, visited, owner -> !codec.propertyNames(owner).isEmpty(), (owner, field) -> {
                                 if (!field.isAnnotationPresent(JsonFormat.class)) {
                                     PayloadClasses.classesIn(field.getGenericType(), owner)
                                             .forEach(found::add);
@@ -103,7 +92,7 @@ final class RoundTripCheck {
         if (type.getPackageName().startsWith("java.") || type.isEnum() || !visited.add(type)) {
             return;
         }
-        var _ = names.writtenNames(type); // registers the shape
+        var _ = codec.writtenNames(type); // registers the shape
         BeanShape shape = shapes.get(type);
         List<Class<?>> next = new ArrayList<>(type.isSealed() ? List.of(type.getPermittedSubclasses()) : List.of());
         Stream.ofNullable(type.getAnnotation(JsonSubTypes.class))
@@ -113,7 +102,7 @@ final class RoundTripCheck {
             List<Class<?>> held =
                     PayloadClasses.classesIn(field.getGenericType(), type).toList();
             // A setter or creator that takes another type converts the value itself.
-            var read = names.propertyNames(type).get(field.getName());
+            var read = codec.propertyNames(type).get(field.getName());
             if (read == null || held.contains(read.contentClass())) {
                 action.accept(type, field);
                 next.addAll(held);
@@ -234,24 +223,16 @@ final class RoundTripCheck {
     /** Returns null if Jackson cannot read the class. Such a class may be meant only for writing. */
     private @Nullable Copy copy(Object value, Class<?> type) {
         try {
-            String json = encoder.apply(value);
-            Object copy = decoder.apply(json, type);
+            String json = codec.write(value);
+            Object copy = codec.decodeUnchecked(json, type);
             return type.isInstance(copy)
-                            && decoder.apply(json, Map.class) instanceof Map<?, ?> before
-                            && decoder.apply(encoder.apply(Objects.requireNonNull(copy)), Map.class)
+                            && codec.decodeUnchecked(json, Map.class) instanceof Map<?, ?> before
+                            && codec.decodeUnchecked(codec.write(Objects.requireNonNull(copy)), Map.class)
                                     instanceof Map<?, ?> after
                     ? new Copy(Objects.requireNonNull(copy), before, after)
                     : null;
         } catch (RuntimeException unreadable) {
             return null;
-        }
-    }
-
-    private boolean decodes(Object value) {
-        try {
-            return decoder.apply(encoder.apply(value), value.getClass()) != null;
-        } catch (RuntimeException unreadable) {
-            return false;
         }
     }
 

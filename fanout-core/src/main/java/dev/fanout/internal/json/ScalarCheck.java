@@ -9,8 +9,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.BiFunction;
-import java.util.function.Function;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
@@ -34,21 +32,13 @@ final class ScalarCheck {
             "let the enum's @JsonCreator or deserializer accept that value, which also repairs stored events,"
                     + " or put @JsonValue on a method that returns what it accepts, such as name()";
 
-    private final Function<Object, String> encoder;
-    private final Function<Object, String> withoutToString;
-    private final BiFunction<String, Class<?>, @Nullable Object> decoder;
+    private final JacksonCodec codec;
     private final Map<Class<?>, Map<Enum<?>, Change>> changes = new ConcurrentHashMap<>();
     private final Set<List<?>> seen = ConcurrentHashMap.newKeySet();
     private final Set<Class<?>> reported = ConcurrentHashMap.newKeySet();
 
-    /** {@code withoutToString} encodes with {@code WRITE_ENUMS_USING_TO_STRING} disabled. */
-    ScalarCheck(
-            Function<Object, String> encoder,
-            Function<Object, String> withoutToString,
-            BiFunction<String, Class<?>, @Nullable Object> decoder) {
-        this.encoder = encoder;
-        this.withoutToString = withoutToString;
-        this.decoder = decoder;
+    ScalarCheck(JacksonCodec codec) {
+        this.codec = codec;
     }
 
     /** {@code survives} says whether a constant arrives unchanged in the object that holds it. */
@@ -108,12 +98,12 @@ final class ScalarCheck {
         Map<Enum<?>, Change> found = new HashMap<>();
         for (Enum<?> constant : (Enum<?>[]) type.getEnumConstants()) {
             try {
-                String json = encoder.apply(constant);
-                if (!(decoder.apply(json, type) instanceof Enum<?> other)) {
+                String json = codec.write(constant);
+                if (!(codec.decodeUnchecked(json, type) instanceof Enum<?> other)) {
                     found.put(constant, new Change(json, "null", false, false, arrivesByName(constant)));
                 } else if (!other.equals(constant)) {
-                    boolean shared = encoder.apply(other).equals(json);
-                    boolean refused = shared && !withoutToString.apply(other).equals(withoutToString.apply(constant));
+                    boolean shared = codec.write(other).equals(json);
+                    boolean refused = shared && !withoutToString(other).equals(withoutToString(constant));
                     found.put(
                             constant,
                             new Change(json, other.name(), shared, refused, !shared && arrivesByName(constant)));
@@ -127,17 +117,21 @@ final class ScalarCheck {
 
     private boolean arrivesByName(Enum<?> constant) {
         try {
-            return constant.equals(decoder.apply(withoutToString.apply(constant), constant.getDeclaringClass()));
+            return constant.equals(codec.decodeUnchecked(withoutToString(constant), constant.getDeclaringClass()));
         } catch (RuntimeException unreadable) {
             return false;
         }
+    }
+
+    private String withoutToString(Enum<?> constant) {
+        return codec.write(constant, JacksonCodec.Style.WITHOUT_TO_STRING);
     }
 
     private void checkDate(Object value, Object payload) {
         String replacement = REPLACEMENTS.get(value.getClass().getName());
         if (replacement != null
                 && seen.add(List.of(payload.getClass(), value.getClass()))
-                && !encoder.apply(payload).contains("\"" + value + "\"")) {
+                && !codec.write(payload).contains("\"" + value + "\"")) {
             LoggerFactory.getLogger(ScalarCheck.class)
                     .warn(
                             "{} holds a {}, which is stored as an instant. It arrives with another value in another time zone."

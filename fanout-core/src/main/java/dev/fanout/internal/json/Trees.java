@@ -37,7 +37,7 @@ final class Trees {
             when map.keySet().stream().allMatch(String.class::isInstance) -> object(map.entrySet(), codec);
             case Collection<?> collection -> array(collection, codec);
             case Object node when isNode(node.getClass()) -> node(node, codec);
-            default -> codec instanceof MemberEncoder encoder ? encoder.encodeMember(value) : codec.encode(value);
+            default -> codec instanceof JacksonCodec jackson ? jackson.encodeMember(value) : codec.encode(value);
         };
     }
 

@@ -13,8 +13,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Function;
-import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -29,17 +27,13 @@ final class TypeInfoCheck {
 
     private static final Logger LOG = LoggerFactory.getLogger(TypeInfoCheck.class);
 
-    private final Function<Class<?>, Optional<String>> decodeProblem;
-    private final Predicate<Object> decodes;
-    private final PropertyNames names;
+    private final JacksonCodec codec;
 
     /** The fields of each class that have not passed the check yet, with the abstract and sealed classes in their types. */
     private final Map<Class<?>, Map<Field, List<Class<?>>>> unchecked = new ConcurrentHashMap<>();
 
-    TypeInfoCheck(Function<Class<?>, Optional<String>> decodeProblem, Predicate<Object> decodes, PropertyNames names) {
-        this.names = names;
-        this.decodeProblem = decodeProblem;
-        this.decodes = decodes;
+    TypeInfoCheck(JacksonCodec codec) {
+        this.codec = codec;
     }
 
     void register(BeanShape shape) {
@@ -95,7 +89,7 @@ final class TypeInfoCheck {
 
     /** Returns whether a class has a creator or a deserializer of its own. */
     boolean mayChooseSubclass(Class<?> type) {
-        return names.propertyNames(type).isEmpty()
+        return codec.propertyNames(type).isEmpty()
                 || Stream.<Executable>concat(
                                 Stream.of(type.getDeclaredConstructors()), Stream.of(type.getDeclaredMethods()))
                         .anyMatch(one -> one.isAnnotationPresent(JsonCreator.class));
@@ -119,7 +113,7 @@ final class TypeInfoCheck {
     private boolean lacksTypeInfo(Class<?> type) {
         return isAbstract(type)
                 ? problem(type).equals(Optional.of(PayloadClasses.noCreator(type)))
-                : !mayChooseSubclass(type) && subclasses(type).anyMatch(one -> names.losesProperties(one, type));
+                : !mayChooseSubclass(type) && subclasses(type).anyMatch(one -> codec.losesProperties(one, type));
     }
 
     private static Stream<Class<?>> subclasses(Class<?> type) {
@@ -131,12 +125,20 @@ final class TypeInfoCheck {
     /** Decodes only if the class leaves the answer open, because a constructor may have side effects. */
     private boolean isDecodable(Object value, Class<?> held) {
         Class<?> type = value.getClass();
-        return (mayChooseSubclass(type) || (isAbstract(held) && problem(type).isEmpty())) && decodes.test(value);
+        return (mayChooseSubclass(type) || (isAbstract(held) && problem(type).isEmpty())) && decodes(value);
+    }
+
+    private boolean decodes(Object value) {
+        try {
+            return codec.decodeUnchecked(codec.write(value), value.getClass()) != null;
+        } catch (RuntimeException unreadable) {
+            return false;
+        }
     }
 
     private Optional<String> problem(Class<?> type) {
         try {
-            return decodeProblem.apply(type);
+            return codec.decodeProblem(type);
         } catch (RuntimeException unknown) {
             return Optional.empty(); // an application's deserializer must not fail an append
         }
