@@ -5,6 +5,7 @@ import dev.fanout.internal.store.Leases.Node;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -41,16 +42,11 @@ final class Placement {
     }
 
     static OptionalLong owner(String resource, Collection<Long> nodes) {
-        OptionalLong best = OptionalLong.empty();
-        long bestScore = 0;
-        for (long node : nodes) {
-            long score = score(resource, node);
-            if (best.isEmpty() || score > bestScore || (score == bestScore && node > best.getAsLong())) {
-                best = OptionalLong.of(node);
-                bestScore = score;
-            }
-        }
-        return best;
+        return nodes.stream()
+                .max(Comparator.<Long>comparingLong(node -> score(resource, node))
+                        .thenComparingLong(node -> node))
+                .map(OptionalLong::of)
+                .orElse(OptionalLong.empty());
     }
 
     /** The finalizer of MurmurHash3 (Appleby) over resource and node. */

@@ -37,8 +37,7 @@ public final class UnownedChildMonitor {
         since.keySet().retainAll(unowned);
         reported.retainAll(unowned);
         for (String child : unowned) {
-            since.putIfAbsent(child, now);
-            if (now - since.getOrDefault(child, now) >= gracePeriod && reported.add(child)) {
+            if (now - since.computeIfAbsent(child, _ -> now) >= gracePeriod && reported.add(child)) {
                 listener.unowned(child);
             }
         }

@@ -87,17 +87,15 @@ public final class JsonbValidator {
 
     /** Returns why the text can't be stored, or null if it can. */
     static @Nullable String checkText(String text) {
-        for (int i = 0; i < text.length(); i++) {
-            char c = text.charAt(i);
+        for (int i = 0; i < text.length(); ) {
+            int c = text.codePointAt(i);
             if (c == 0) {
                 return "the NUL character (\\u0000), which PostgreSQL does not store";
             }
-            if (Character.isSurrogate(c)) {
-                if (!pairAt(text, i)) {
-                    return "half of a surrogate pair, which PostgreSQL does not store";
-                }
-                i++;
+            if (c >= Character.MIN_SURROGATE && c <= Character.MAX_SURROGATE) {
+                return "half of a surrogate pair, which PostgreSQL does not store";
             }
+            i += Character.charCount(c);
         }
         return null;
     }
@@ -118,12 +116,6 @@ public final class JsonbValidator {
                     + " can be read back (StreamReadConstraints.maxNumberLength)";
         }
         return refusal;
-    }
-
-    private static boolean pairAt(String text, int i) {
-        return Character.isHighSurrogate(text.charAt(i))
-                && i + 1 < text.length()
-                && Character.isLowSurrogate(text.charAt(i + 1));
     }
 
     /**

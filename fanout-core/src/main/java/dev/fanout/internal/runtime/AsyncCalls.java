@@ -5,6 +5,7 @@ import dev.fanout.internal.store.Platform;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
@@ -14,7 +15,7 @@ import java.util.function.Supplier;
 public final class AsyncCalls {
 
     /** Half the range of a long, so that adding a clock reading does not overflow. */
-    private static final Duration LONGEST = Duration.ofNanos(Long.MAX_VALUE / 2);
+    private static final long LONGEST_NANOS = Long.MAX_VALUE / 2;
 
     private AsyncCalls() {}
 
@@ -50,9 +51,6 @@ public final class AsyncCalls {
      * safe.
      */
     public static long nanos(Duration duration) {
-        if (duration.isNegative()) {
-            return 0;
-        }
-        return duration.compareTo(LONGEST) < 0 ? duration.toNanos() : LONGEST.toNanos();
+        return Math.clamp(TimeUnit.NANOSECONDS.convert(duration), 0, LONGEST_NANOS);
     }
 }

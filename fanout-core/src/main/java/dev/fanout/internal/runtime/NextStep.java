@@ -2,6 +2,7 @@
 package dev.fanout.internal.runtime;
 
 import java.time.Duration;
+import java.util.concurrent.TimeUnit;
 
 /**
  * Specifies when to run a worker's next step. A signal always runs it immediately.
@@ -10,8 +11,6 @@ import java.time.Duration;
  * @param idle whether the step did no work, and therefore is no evidence that the store is available
  */
 public record NextStep(long nanos, boolean idle) {
-
-    private static final Duration LONGEST = Duration.ofNanos(Long.MAX_VALUE);
 
     /** Runs the next step immediately. */
     public static final NextStep NOW = new NextStep(0, false);
@@ -40,6 +39,6 @@ public record NextStep(long nanos, boolean idle) {
 
     /** Saturates instead of overflowing, because a projection can request any delay. */
     private static long nanos(Duration delay) {
-        return delay.compareTo(LONGEST) < 0 ? delay.toNanos() : LONGEST.toNanos();
+        return TimeUnit.NANOSECONDS.convert(delay);
     }
 }

@@ -87,9 +87,10 @@ public record UpstreamChain(String root, List<Link> links) {
 
     /** Returns the filters from the root down, so that no filter sees an event that an upstream filter rejects. */
     public List<ChildFilter> filters() {
-        List<ChildFilter> filters = new ArrayList<>();
-        links.stream().map(Link::childFilter).filter(one -> !one.acceptsAll()).forEach(one -> filters.addFirst(one));
-        return filters;
+        return links.reversed().stream()
+                .map(Link::childFilter)
+                .filter(one -> !one.acceptsAll())
+                .toList();
     }
 
     /** Returns the combined filter of the whole path. */
