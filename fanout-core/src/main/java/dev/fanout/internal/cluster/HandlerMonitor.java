@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.cluster;
 
-import dev.fanout.ChildSpec;
 import dev.fanout.StartRefusedException;
 import dev.fanout.Status.Problem;
 import dev.fanout.internal.append.OutdatedRoutes;
@@ -54,11 +53,8 @@ public final class HandlerMonitor {
         this.unrouted = new UnroutedEventMonitor(store, routes);
         this.handlers = config.handlers().handlers();
         for (Handler handler : handlers) {
-            ChildSpec<?> child = config.children().stream()
-                    .filter(one -> one.name().equals(handler.child()))
-                    .findAny()
-                    .orElseThrow();
-            DeclaredFilter filter = DeclaredFilter.of(child);
+            DeclaredFilter filter =
+                    DeclaredFilter.of(config.child(handler.child()).orElseThrow());
             origins.put(
                     handler.name(),
                     new HandlerOrigin(

@@ -431,11 +431,7 @@ public final class Reconciler implements Worker, LeaseGuard {
     }
 
     private void takeIfFree(String resource, Job job, @Nullable Held held, long node, long now) {
-        boolean free = held == null
-                || held.node().isEmpty()
-                || held.node().getAsLong() == node
-                || !failureDetector.isAlive(held.node().getAsLong(), now);
-        if (free) {
+        if (held == null || held.node().equals(OptionalLong.of(node)) || !hasLiveOwner(held, now)) {
             // MUST be read first: the lease can expire before the response arrives.
             long term = membership.term();
             leases.take(resource, held == null ? 0 : held.token(), node).ifPresent(lease -> begin(lease, term, job));

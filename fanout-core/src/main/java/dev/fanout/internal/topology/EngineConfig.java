@@ -25,6 +25,7 @@ import dev.fanout.internal.upcast.Upcasters;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.BinaryOperator;
@@ -82,6 +83,11 @@ public record EngineConfig<T>(
         serialChildren = Set.copyOf(serialChildren);
         impliedHistory = Set.copyOf(impliedHistory);
         instanceFilters = Map.copyOf(instanceFilters);
+    }
+
+    /** Returns a child as the builder declared it. */
+    public Optional<ChildSpec<T>> child(String name) {
+        return children.stream().filter(child -> child.name().equals(name)).findAny();
     }
 
     /** Returns the longest of the process's handler timeout and the timeouts of these children. */

@@ -123,11 +123,11 @@ public final class PropertySets {
 
     private static Map<String, String> read(String name, EngineConfig<?> config, Storage<?> store) {
         Map<String, String> sets = new HashMap<>(store.attachments().settings(name));
-        for (var child : config.children()) {
-            String former = child.renamedFrom();
-            if (sets.isEmpty() && child.name().equals(name) && former != null) {
-                sets.putAll(store.attachments().settings(former));
-            }
+        if (sets.isEmpty()) {
+            config.child(name)
+                    .map(ChildSpec::renamedFrom)
+                    .map(former -> store.attachments().settings(former))
+                    .ifPresent(sets::putAll);
         }
         sets.keySet().removeIf(key -> !key.startsWith(PREFIX));
         return sets;
@@ -144,10 +144,7 @@ public final class PropertySets {
     private record Judge<T>(Reader reader, EngineConfig<T> config, Storage<T> store, Layout layout, Runnable opened) {
 
         private ChildSpec<T> child() {
-            return config.children().stream()
-                    .filter(one -> one.name().equals(reader.child()))
-                    .findAny()
-                    .orElseThrow();
+            return config.child(reader.child()).orElseThrow();
         }
 
         private Optional<Layout.Attachment> attachment() {
