@@ -21,9 +21,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class CallWatchdog implements AutoCloseable {
 
-    /** Half the range of a long, so that adding a clock reading does not overflow. */
-    public static final Duration FOREVER = Duration.ofNanos(Long.MAX_VALUE / 2);
-
     private final Platform platform;
     private final LongSupplier clock;
     private final Duration timeout;
