@@ -10,11 +10,11 @@ import dev.fanout.internal.error.SqlErrorRedactor;
 import dev.fanout.internal.error.SqlErrors;
 import dev.fanout.internal.error.SqlState;
 import dev.fanout.jdbc.internal.OutsideTransactionConnectionSource;
+import dev.fanout.jdbc.internal.Parameters;
 import dev.fanout.jdbc.internal.Quoting;
 import dev.fanout.postgres.QueryShape.Column;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
-import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Savepoint;
 import java.sql.Types;
@@ -232,33 +232,23 @@ final class QueryReader {
     /** Runs a query of the key, the content and the revision. */
     static List<Row> rows(Connection tx, QueryShape shape, String sql, List<?> arguments) throws SQLException {
         int width = shape.key().size();
-        List<Row> rows = new ArrayList<>();
-        try (PreparedStatement statement = prepare(tx, sql, arguments);
-                ResultSet result = statement.executeQuery()) {
-            while (result.next()) {
-                String[] key = new String[width];
-                for (int i = 0; i < width; i++) {
-                    key[i] = result.getString(i + 1);
-                }
-                rows.add(new Row(List.of(key), result.getString(width + 1), result.getString(width + 2)));
+        return Parameters.of(prepare(tx, sql, arguments)).query(result -> {
+            String[] key = new String[width];
+            for (int i = 0; i < width; i++) {
+                key[i] = result.getString(i + 1);
             }
-        }
-        return rows;
+            return new Row(List.of(key), result.getString(width + 1), result.getString(width + 2));
+        });
     }
 
     static List<List<@Nullable String>> select(Connection tx, String sql, List<?> arguments) throws SQLException {
-        List<List<@Nullable String>> rows = new ArrayList<>();
-        try (PreparedStatement statement = prepare(tx, sql, arguments);
-                ResultSet result = statement.executeQuery()) {
-            while (result.next()) {
-                List<@Nullable String> row = new ArrayList<>();
-                for (int i = 1; i <= result.getMetaData().getColumnCount(); i++) {
-                    row.add(result.getString(i));
-                }
-                rows.add(row);
+        return Parameters.of(prepare(tx, sql, arguments)).<List<@Nullable String>>query(result -> {
+            List<@Nullable String> row = new ArrayList<>();
+            for (int i = 1; i <= result.getMetaData().getColumnCount(); i++) {
+                row.add(result.getString(i));
             }
-        }
-        return rows;
+            return row;
+        });
     }
 
     /** Binds the arguments as texts whose type the server infers. */
@@ -331,9 +321,7 @@ final class QueryReader {
             tx.setAutoCommit(false);
             try {
                 String mode = "set transaction isolation level read committed" + (writes ? "; " : ", read only; ");
-                try (PreparedStatement begin = tx.prepareStatement(mode + SETTINGS)) {
-                    begin.execute();
-                }
+                Parameters.of(tx.prepareStatement(mode + SETTINGS)).run();
                 QueryShape shape = described;
                 if (shape == null) {
                     shape = QueryShape.describe(query, tx);

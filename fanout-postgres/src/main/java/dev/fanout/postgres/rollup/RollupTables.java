@@ -83,12 +83,9 @@ record RollupTables(String rollup, Statements statements) {
     Optional<Total> total(String tenant, String group, Connection tx) throws SQLException {
         try (NamedStatement read = prepare(tx, "rollup/read-total")) {
             read.add(rollup).add(tenant).add(group);
-            try (ResultSet row = read.results().skip(OPENING_RESULTS).rows()) {
-                return row.next()
-                        ? Optional.of(new Total(
-                                row.getLong(1), row.getBigDecimal(2), row.getBigDecimal(3), row.getBigDecimal(4)))
-                        : Optional.empty();
-            }
+            MultiResults total = read.results().skip(OPENING_RESULTS);
+            return total.first(
+                    row -> new Total(row.getLong(1), row.getBigDecimal(2), row.getBigDecimal(3), row.getBigDecimal(4)));
         }
     }
 

@@ -39,6 +39,8 @@ import org.jspecify.annotations.Nullable;
 /** Reads summaries and findings through the public views, so the reader role can call those methods. */
 public record PostgresAuditRecords(StoreContext storeContext, Platform platform) implements AuditRecords {
 
+    private static final String READING = "reading the data of an audit";
+
     @Override
     public List<EntityState> entities(Scope scope, long after, int limit) {
         return states(
@@ -72,7 +74,10 @@ public record PostgresAuditRecords(StoreContext storeContext, Platform platform)
     }
 
     private List<EntityState> states(String name, Call<?> arguments) {
-        return query(arguments, this::states, "jdbc/plan-by-index", "audit/plan-without-cache", name);
+        return storeContext.callByIndex(READING, List.of("audit/plan-without-cache", name), call -> {
+            arguments.on(call);
+            return states(call.results().skip(1).rows());
+        });
     }
 
     private List<EntityState> states(ResultSet rows) throws SQLException {
@@ -101,7 +106,9 @@ public record PostgresAuditRecords(StoreContext storeContext, Platform platform)
         long[] wanted = entities.stream()
                 .mapToLong(entity -> versions.getOrDefault(entity, 0L))
                 .toArray();
-        return query("audit/read-applied-events", to -> bind(to, entities).set("versions", wanted), rows -> {
+        return storeContext.callByIndex(READING, "audit/read-applied-events", call -> {
+            ResultSet rows =
+                    bind(call, entities).set("versions", wanted).results().rows();
             EventRowMapper mapper = new EventRowMapper(rows, storeContext.codec());
             List<Event> events = new ArrayList<>();
             while (rows.next()) {
@@ -132,24 +139,24 @@ public record PostgresAuditRecords(StoreContext storeContext, Platform platform)
     @Override
     public boolean isWrittenByDelivery(int attachment, EntityState entity, String revision) {
         return revision.matches("\\d+")
-                && query(
-                        "audit/find-delivery-write",
-                        to -> to.add(attachment)
-                                .add(entity.no())
-                                .add(entity.gate())
-                                .add(revision),
-                        ResultSet::next);
+                && storeContext.callByIndex(READING, "audit/find-delivery-write", call -> {
+                    call.add(attachment).add(entity.no()).add(entity.gate()).add(revision);
+                    return call.queryAny();
+                });
     }
 
     @Override
     public void extendDelivery(int attachment, EntityState entity) {
-        query("audit/renew-gate", to -> to.add(attachment).add(entity.no()).add(entity.gate()), ResultSet::next);
+        storeContext.callByIndex(READING, "audit/renew-gate", call -> {
+            call.add(attachment).add(entity.no()).add(entity.gate());
+            return call.queryAny();
+        });
     }
 
     @Override
     public Optional<Control> control(String audit) {
         // An idle audit polls this. It needs no planner settings, because the number of stored findings is capped.
-        return storeContext.call("reading the data of an audit", "audit/read-audit", call -> {
+        return storeContext.call(READING, "audit/read-audit", call -> {
             call.add(audit);
             return call.queryFirst(AuditRows::control);
         });
@@ -254,23 +261,9 @@ public record PostgresAuditRecords(StoreContext storeContext, Platform platform)
     }
 
     private <R> List<R> list(String name, Call<?> arguments, MultiResults.Reader<R> reader) {
-        return storeContext.callByIndex("reading the data of an audit", name, call -> {
+        return storeContext.callByIndex(READING, name, call -> {
             arguments.on(call);
             return call.query(reader);
-        });
-    }
-
-    private <R> R query(String name, Call<?> arguments, MultiResults.Reader<R> reader) {
-        return query(arguments, reader, "jdbc/plan-by-index", name);
-    }
-
-    /** Runs statements in one round trip, and reads the rows of the last. */
-    private <R> R query(Call<?> arguments, MultiResults.Reader<R> reader, String... names) {
-        return storeContext.connectionRunner().autocommit("reading the data of an audit", connection -> {
-            try (NamedStatement call = storeContext.prepare(connection, names)) {
-                arguments.on(call);
-                return reader.of(call.results().skip(names.length - 1).rows());
-            }
         });
     }
 }

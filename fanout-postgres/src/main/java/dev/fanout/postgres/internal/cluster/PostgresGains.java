@@ -22,18 +22,16 @@ public record PostgresGains(StoreContext context) implements Gains {
 
     @Override
     public Map<String, List<Gain>> of(Collection<String> children) {
-        return context.connectionRunner().autocommit("reading the gains of children", connection -> {
-            try (NamedStatement call = context.prepare(connection, "rebuild/read-gains")) {
-                call.set("children", connection.createArrayOf("text", children.toArray()));
-                Map<String, List<Gain>> gains = new HashMap<>();
-                try (ResultSet row = call.executeQuery()) {
-                    while (row.next()) {
-                        gains.computeIfAbsent(row.getString(1), child -> new ArrayList<>())
-                                .add(gain(row));
-                    }
+        return context.call("reading the gains of children", "rebuild/read-gains", call -> {
+            call.set("children", children.toArray(String[]::new));
+            Map<String, List<Gain>> gains = new HashMap<>();
+            try (ResultSet row = call.executeQuery()) {
+                while (row.next()) {
+                    gains.computeIfAbsent(row.getString(1), child -> new ArrayList<>())
+                            .add(gain(row));
                 }
-                return gains;
             }
+            return gains;
         });
     }
 
@@ -51,27 +49,23 @@ public record PostgresGains(StoreContext context) implements Gains {
     @Override
     public Batch read(String child, long gain, int stream, long after, int limit, @Nullable Passed passed) {
         Place backfill = passed == null ? null : passed.backfill();
-        return context.connectionRunner().autocommit("looking for events that a child lacks", connection -> {
-            try (NamedStatement call = context.prepare(connection, "rebuild/read-gained-types")) {
-                call.set("child", child).set("gain", gain).set("stream", stream);
-                call.set("after_seq", after).set("limit", limit).set("limited", passed != null);
-                call.set(
-                        "types",
-                        connection.createArrayOf("text", (passed == null ? Set.of() : passed.types()).toArray()));
-                call.set("entity", backfill == null ? Long.MAX_VALUE : backfill.entity());
-                call.set("version", backfill == null ? Long.MAX_VALUE : backfill.version());
-                Map<String, Boolean> types = new HashMap<>();
-                long last = 0;
-                try (ResultSet row = call.executeQuery()) {
-                    while (row.next()) {
-                        last = Math.max(last, row.getLong(3));
-                        if (row.getString(1) != null) {
-                            types.put(row.getString(1), row.getBoolean(2));
-                        }
+        return context.call("looking for events that a child lacks", "rebuild/read-gained-types", call -> {
+            call.set("child", child).set("gain", gain).set("stream", stream);
+            call.set("after_seq", after).set("limit", limit).set("limited", passed != null);
+            call.set("types", passed == null ? new String[0] : passed.types().toArray(String[]::new));
+            call.set("entity", backfill == null ? Long.MAX_VALUE : backfill.entity());
+            call.set("version", backfill == null ? Long.MAX_VALUE : backfill.version());
+            Map<String, Boolean> types = new HashMap<>();
+            long last = 0;
+            try (ResultSet row = call.executeQuery()) {
+                while (row.next()) {
+                    last = Math.max(last, row.getLong(3));
+                    if (row.getString(1) != null) {
+                        types.put(row.getString(1), row.getBoolean(2));
                     }
                 }
-                return new Batch(types, last);
             }
+            return new Batch(types, last);
         });
     }
 

@@ -20,7 +20,6 @@ import dev.fanout.postgres.internal.jdbc.EventRowMapper;
 import dev.fanout.postgres.internal.jdbc.PipelinedTransactions;
 import dev.fanout.postgres.internal.jdbc.ProblemParameters;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
-import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -47,20 +46,15 @@ public final class PostgresLagStore implements Lag {
 
     @Override
     public Reading read() {
-        return storeContext.connectionRunner().autocommit("reading the lag", this::read);
-    }
-
-    private Reading read(Connection connection) throws SQLException {
-        try (NamedStatement call = storeContext.prepare(
-                connection,
-                "jdbc/plan-by-index",
+        List<String> names = List.of(
                 "cluster/read-problems",
                 "rebuild/read-rebuild-problems",
                 "audit/read-audit-status",
                 "cluster/read-timer-problems",
-                "cluster/read-lag")) {
+                "cluster/read-lag");
+        return storeContext.callByIndex("reading the lag", names, call -> {
             call.add(TimerProblems.OVERDUE_AFTER.toMillis()).add(TimerProblems.MAX_LISTED);
-            MultiResults results = call.results().skip(1);
+            MultiResults results = call.results();
             Map<Status.Problem, RemedyTemplate> templates = new HashMap<>();
             List<Status.Problem> problems = new ArrayList<>(results.all(row -> problem(row, templates)));
             problems.addAll(results.skip(1).all(PostgresLagStore::rebuildProblem));
@@ -84,7 +78,7 @@ public final class PostgresLagStore implements Lag {
                 }
             }
             return new Reading(lanes, places, historyFrom, hosts, problems, templates);
-        }
+        });
     }
 
     private static Status.Problem problem(ResultSet row, Map<Status.Problem, RemedyTemplate> templates)

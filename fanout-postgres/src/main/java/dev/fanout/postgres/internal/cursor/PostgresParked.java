@@ -11,7 +11,6 @@ import dev.fanout.jdbc.internal.MultiResults;
 import dev.fanout.jdbc.internal.NamedStatement;
 import dev.fanout.jdbc.internal.Parameters;
 import dev.fanout.postgres.internal.jdbc.EventRowMapper;
-import dev.fanout.postgres.internal.jdbc.PooledConnectionRunner;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
 import java.sql.Connection;
 import java.sql.ResultSet;
@@ -109,18 +108,19 @@ public record PostgresParked(StoreContext storeContext) implements Parked {
 
     @Override
     public long request(Attachment attachment, Selection selection, Action action) {
-        return submit(connection -> {
-            try (NamedStatement call = storeContext.prepare(connection, "cursor/request-parked-action")) {
-                bind(call, attachment, selection).set("action", action.name());
-                return call.results().number();
-            }
-        });
+        return submit(
+                "cursor/request-parked-action",
+                call -> bind(call, attachment, selection).set("action", action.name()));
     }
 
-    private long submit(PooledConnectionRunner.Step<Long, RuntimeException> writer) {
+    private long submit(String name, StoreContext.Call<?> arguments) {
         return storeContext.connectionRunner().transaction("requesting a requeue or discard", connection -> {
             storeContext.run(connection, "jdbc/begin-open");
-            long requested = writer.on(connection);
+            long requested;
+            try (NamedStatement call = storeContext.prepare(connection, name)) {
+                arguments.on(call);
+                requested = call.results().number();
+            }
             if (requested > 0) {
                 notifyOwners(connection);
             }
@@ -145,16 +145,13 @@ public record PostgresParked(StoreContext storeContext) implements Parked {
 
     @Override
     public long requestSelected(Attachment attachment, List<Selected> selected, Action action) {
-        return submit(connection -> {
-            try (NamedStatement call = storeContext.prepare(connection, "cursor/request-selected")) {
-                call.setLongs("entities", selected, Selected::entityNo)
+        return submit(
+                "cursor/request-selected",
+                call -> call.setLongs("entities", selected, Selected::entityNo)
                         .setLongs("parked_at_micros", selected, one -> EventRowMapper.micros(one.parkedAt()))
                         .setLongs("versions", selected, Selected::upTo)
                         .set("attachment", attachment.no())
-                        .set("action", action.name());
-                return call.results().number();
-            }
-        });
+                        .set("action", action.name()));
     }
 
     @Override

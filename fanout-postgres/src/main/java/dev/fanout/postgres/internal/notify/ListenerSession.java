@@ -2,12 +2,12 @@
 package dev.fanout.postgres.internal.notify;
 
 import dev.fanout.jdbc.internal.NamedStatement;
+import dev.fanout.jdbc.internal.Parameters;
 import dev.fanout.postgres.internal.jdbc.ChannelNames;
 import dev.fanout.postgres.internal.jdbc.PoolerDetector;
 import dev.fanout.postgres.internal.jdbc.Statements;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
 import java.sql.Connection;
-import java.sql.PreparedStatement;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.time.OffsetDateTime;
@@ -145,9 +145,7 @@ final class ListenerSession implements AutoCloseable {
     }
 
     private void execute(String sql) throws SQLException {
-        try (PreparedStatement statement = connection.prepareStatement(sql)) {
-            statement.execute();
-        }
+        Parameters.of(connection.prepareStatement(sql)).run();
         lastResponse = System.nanoTime();
     }
 

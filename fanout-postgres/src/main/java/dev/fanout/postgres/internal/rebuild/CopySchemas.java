@@ -61,11 +61,10 @@ record CopySchemas(StoreContext context, String prefix) {
 
     /** Drops the copies of every rebuild that was cancelled, has ended, or no longer exists. */
     void dropAbandoned(Connection connection, String child) throws SQLException {
-        List<String> unused;
-        try (NamedStatement call = context.prepare(connection, "copies/list-abandoned")) {
-            call.set("prefix", prefix).set("child", child);
-            unused = call.results().all(row -> row.getString(1));
-        }
+        List<String> unused = context.prepare(connection, "copies/list-abandoned")
+                .set("prefix", prefix)
+                .set("child", child)
+                .query(row -> row.getString(1));
         for (String schema : unused) {
             drop(connection, schema);
         }

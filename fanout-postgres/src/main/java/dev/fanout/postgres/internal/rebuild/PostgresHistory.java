@@ -142,9 +142,8 @@ public record PostgresHistory(StoreContext context) implements History {
 
     @Override
     public List<Example> unrouted(int stream, Map<String, Long> joinedFrom) {
-        return context.connectionRunner().withLongTimeout("finding events that a stream lacks", connection -> {
-            return context.prepare(connection, "rebuild/find-unrouted-events")
-                    .set("stream", stream)
+        return context.longCall("finding events that a stream lacks", "rebuild/find-unrouted-events", call -> {
+            return call.set("stream", stream)
                     .set("joined_types", joinedFrom.keySet().toArray(String[]::new))
                     .setLongs("joined_seqs", joinedFrom.values(), seq -> seq)
                     .set("import_tenant", EntityRef.DEFAULT_TENANT)
@@ -155,9 +154,8 @@ public record PostgresHistory(StoreContext context) implements History {
 
     @Override
     public List<Example> beforeImports(int stream) {
-        return context.connectionRunner().withLongTimeout("finding the events before an import", connection -> {
-            return context.prepare(connection, "rebuild/find-before-imports")
-                    .set("stream", stream)
+        return context.longCall("finding the events before an import", "rebuild/find-before-imports", call -> {
+            return call.set("stream", stream)
                     .set("import_tenant", EntityRef.DEFAULT_TENANT)
                     .set("import_type", BASELINE_TYPE)
                     .query(PostgresHistory::example);

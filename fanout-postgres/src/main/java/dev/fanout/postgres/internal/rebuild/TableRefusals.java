@@ -2,7 +2,7 @@
 package dev.fanout.postgres.internal.rebuild;
 
 import dev.fanout.internal.store.TableCopies.Truncation;
-import dev.fanout.jdbc.internal.NamedStatement;
+import dev.fanout.jdbc.internal.Parameters;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
 import java.sql.Connection;
 import java.sql.ResultSet;
@@ -36,10 +36,8 @@ record TableRefusals(StoreContext context) {
         if (refusal.isPresent()) {
             return refusal;
         }
-        List<UnindexedKey> keys;
-        try (NamedStatement call = prepare(connection, "copies/list-unindexed-keys", tables)) {
-            keys = call.results().all(row -> new UnindexedKey(row.getString(1), row.getString(2), row.getString(3)));
-        }
+        List<UnindexedKey> keys = prepare(connection, "copies/list-unindexed-keys", tables)
+                .query(row -> new UnindexedKey(row.getString(1), row.getString(2), row.getString(3)));
         List<String> reasons = new ArrayList<>();
         for (UnindexedKey key : keys) {
             probe(connection, statement -> slowKey(statement, key)).ifPresent(reasons::add);
@@ -106,21 +104,17 @@ record TableRefusals(StoreContext context) {
     /** Checks whether the tables can be emptied for a rebuild in place. */
     Truncation ofTruncating(Connection connection, List<String> tables) throws SQLException {
         Optional<String> refusal = join(list(connection, "copies/list-truncate-refusals", tables));
-        try (NamedStatement call = prepare(connection, "copies/has-row-security", tables)) {
-            return new Truncation(refusal, call.results().any());
-        }
+        boolean rowSecurity =
+                prepare(connection, "copies/has-row-security", tables).queryAny();
+        return new Truncation(refusal, rowSecurity);
     }
 
     private List<String> list(Connection connection, String statement, List<String> tables) throws SQLException {
-        try (NamedStatement call = prepare(connection, statement, tables)) {
-            return call.results().all(row -> row.getString(1));
-        }
+        return prepare(connection, statement, tables).query(row -> row.getString(1));
     }
 
-    private NamedStatement prepare(Connection connection, String statement, List<String> tables) throws SQLException {
-        NamedStatement call = context.prepare(connection, statement);
-        call.setTexts("tables", tables, name -> name);
-        return call;
+    private Parameters prepare(Connection connection, String statement, List<String> tables) throws SQLException {
+        return context.prepare(connection, statement).setTexts("tables", tables, name -> name);
     }
 
     private static Optional<String> join(List<String> reasons) {

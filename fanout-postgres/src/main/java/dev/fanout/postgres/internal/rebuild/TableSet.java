@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.postgres.internal.rebuild;
 
-import dev.fanout.jdbc.internal.NamedStatement;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
 import java.sql.Connection;
 import java.sql.ResultSet;
@@ -32,19 +31,16 @@ record TableSet(String schema, List<Table> tables) {
 
     static TableSet describe(StoreContext context, Connection connection, String schema, List<String> names)
             throws SQLException {
-        try (NamedStatement call = context.prepare(connection, "copies/describe")) {
-            call.setTexts("tables", names, name -> name);
-            return new TableSet(
-                    schema,
-                    call.results()
-                            .all(row -> new Table(
-                                    row.getString(1),
-                                    row.getString(2),
-                                    row.getString(3),
-                                    row.getString(4),
-                                    row.getString(5),
-                                    row.getBoolean(6))));
-        }
+        List<Table> tables = context.prepare(connection, "copies/describe")
+                .setTexts("tables", names, name -> name)
+                .query(row -> new Table(
+                        row.getString(1),
+                        row.getString(2),
+                        row.getString(3),
+                        row.getString(4),
+                        row.getString(5),
+                        row.getBoolean(6)));
+        return new TableSet(schema, tables);
     }
 
     String digest() {

@@ -3,7 +3,6 @@ package dev.fanout.postgres.internal.rebuild;
 
 import dev.fanout.FanoutException;
 import dev.fanout.Rebuild;
-import dev.fanout.jdbc.internal.NamedStatement;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
 import dev.fanout.postgres.internal.rebuild.PostgresTableCopies.State;
 import dev.fanout.postgres.internal.rebuild.SwitchAttempts.LockHolder;
@@ -130,11 +129,9 @@ final class TableSwitch {
      * tables are ahead of the copies, because only the rows themselves show which of them those events have added.
      */
     void deleteLiveRows() throws SQLException {
-        List<Integer> oldestAhead;
-        try (NamedStatement call = context.prepare(connection, "copies/find-oldest-ahead")) {
-            call.set("rebuild", state.no());
-            oldestAhead = call.results().all(row -> row.getInt(1));
-        }
+        List<Integer> oldestAhead = context.prepare(connection, "copies/find-oldest-ahead")
+                .set("rebuild", state.no())
+                .query(row -> row.getInt(1));
         if (!oldestAhead.isEmpty()) {
             refuseLoss(set.countExceptNewRows(connection, oldestAhead.getFirst()));
             counted = true;

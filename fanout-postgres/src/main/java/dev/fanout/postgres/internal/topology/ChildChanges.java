@@ -68,9 +68,9 @@ record ChildChanges(Statements statements) {
     }
 
     private boolean hasWork(Connection connection, String child) throws SQLException {
-        try (NamedStatement call = statements.prepare(connection, "topology/has-work")) {
-            return call.add(child).add(child).results().isTrue();
-        }
+        return statements
+                .first(connection, "topology/has-work", row -> row.getBoolean(1), child, child)
+                .orElse(false);
     }
 
     private List<String> lockGenerations(Connection connection, String child) throws SQLException {

@@ -3,7 +3,6 @@ package dev.fanout.postgres.internal.topology;
 
 import dev.fanout.internal.store.Declaration;
 import dev.fanout.internal.store.Gains;
-import dev.fanout.jdbc.internal.NamedStatement;
 import dev.fanout.postgres.internal.jdbc.Statements;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -37,13 +36,13 @@ record GainStatements(Statements statements) {
             boolean addsRoots,
             int... streams)
             throws SQLException {
-        try (NamedStatement call = statements.prepare(connection, "topology/add-gain")) {
-            call.set("child", child)
-                    .set("filter", filter)
-                    .set("at_tail", atTail)
-                    .set("adds_roots", addsRoots)
-                    .set("streams", streams);
-            call.execute();
-        }
+        statements
+                .prepare(connection, "topology/add-gain")
+                .set("child", child)
+                .set("filter", filter)
+                .set("at_tail", atTail)
+                .set("adds_roots", addsRoots)
+                .set("streams", streams)
+                .run();
     }
 }
