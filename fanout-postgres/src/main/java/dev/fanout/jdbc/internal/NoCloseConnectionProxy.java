@@ -10,7 +10,6 @@ import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 import java.sql.Connection;
-import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.SQLFeatureNotSupportedException;
 import java.sql.Statement;
@@ -106,18 +105,11 @@ public final class NoCloseConnectionProxy implements InvocationHandler {
     private void beforeRollback() throws SQLException {
         if (connection.isWrapperFor(BaseConnection.class)
                 && connection.unwrap(BaseConnection.class).getTransactionState() == TransactionState.OPEN
-                && hasWritten()) {
+                && OutsideTransactionConnectionSource.hasWritten(connection)) {
             throw new SQLFeatureNotSupportedException("rollback() within a transactional projection's reset would keep"
                     + " the old rows: throw to roll it back, or use a savepoint");
         }
         rolledBack = true;
-    }
-
-    private boolean hasWritten() throws SQLException {
-        try (Statement statement = connection.createStatement();
-                ResultSet row = statement.executeQuery(OutsideTransactionConnectionSource.HAS_WRITTEN)) {
-            return row.next() && row.getBoolean(1);
-        }
     }
 
     private void requireUsable() {

@@ -31,7 +31,8 @@ public final class OutsideTransactionConnectionSource {
 
     private static final Logger LOG = LoggerFactory.getLogger(OutsideTransactionConnectionSource.class);
 
-    static final String HAS_WRITTEN = SqlFiles.read(SqlFiles.class, "/dev/fanout/postgres/sql/jdbc/has-written.sql");
+    private static final String HAS_WRITTEN =
+            SqlFiles.read(SqlFiles.class, "/dev/fanout/postgres/sql/jdbc/has-written.sql");
 
     private final DataSource pool;
 
@@ -146,7 +147,7 @@ public final class OutsideTransactionConnectionSource {
         connection.commit();
     }
 
-    private static boolean hasWritten(Connection connection) throws SQLException {
+    static boolean hasWritten(Connection connection) throws SQLException {
         try (PreparedStatement statement = connection.prepareStatement(HAS_WRITTEN);
                 ResultSet row = statement.executeQuery()) {
             return row.next() && row.getBoolean(1);

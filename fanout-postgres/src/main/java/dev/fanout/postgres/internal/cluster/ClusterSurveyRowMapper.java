@@ -58,7 +58,7 @@ final class ClusterSurveyRowMapper {
         this.highestIncarnation = highestIncarnation;
     }
 
-    void add(ResultSet row) throws SQLException {
+    private void add(ResultSet row) throws SQLException {
         switch (row.getString("kind")) {
             case "node" -> nodes.add(node(row));
             case "lease" -> addLease(row);
@@ -105,7 +105,10 @@ final class ClusterSurveyRowMapper {
         }
     }
 
-    Survey survey() {
+    Survey read(ResultSet rows) throws SQLException {
+        while (rows.next()) {
+            add(rows);
+        }
         return new Survey(
                 nodes,
                 leases,

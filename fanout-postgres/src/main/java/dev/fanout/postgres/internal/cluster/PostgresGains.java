@@ -71,8 +71,7 @@ public record PostgresGains(StoreContext context) implements Gains {
 
     @Override
     public void settle(int attachment, long gain, @Nullable String checked, List<Problem> problems) {
-        context.connectionRunner().transaction("ending the check of a gain", tx -> {
-            context.run(tx, "jdbc/begin-open");
+        context.openTransaction("ending the check of a gain", tx -> {
             try (NamedStatement call = context.prepare(tx, "rebuild/settle-gain")) {
                 call.set("attachment", attachment).set("gain", gain).set("checked", checked);
                 if (call.executeUpdate() == 0) {

@@ -163,13 +163,11 @@ public final class PostgresLeases implements Leases, AutoCloseable {
     }
 
     private Survey survey(ResultSet rows) throws SQLException {
-        ClusterSurveyRowMapper survey = new ClusterSurveyRowMapper(
+        ClusterSurveyRowMapper mapper = new ClusterSurveyRowMapper(
                 storeContext.highestIncarnation(), time -> joined && storeContext.isOtherRecovery(time));
-        while (rows.next()) {
-            survey.add(rows);
-        }
-        storeContext.rateLimitStamp().set(survey.rateLimitStamp());
-        return survey.survey();
+        Survey survey = mapper.read(rows);
+        storeContext.rateLimitStamp().set(mapper.rateLimitStamp());
+        return survey;
     }
 
     @Override
@@ -214,7 +212,7 @@ public final class PostgresLeases implements Leases, AutoCloseable {
     }
 
     private static boolean blocked(FanoutException failure) {
-        return failure.getCause() instanceof SQLException cause && "55P03".equals(cause.getSQLState());
+        return failure.getCause() instanceof SQLException cause && SqlFailures.lockTimeout(cause);
     }
 
     private void terminateBlockers(String resource) {

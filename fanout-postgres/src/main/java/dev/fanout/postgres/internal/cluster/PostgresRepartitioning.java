@@ -79,11 +79,8 @@ public record PostgresRepartitioning(StoreContext storeContext) implements Repar
         ClusterSurveyRowMapper survey = new ClusterSurveyRowMapper(storeContext.highestIncarnation(), time -> false);
         try (NamedStatement call = storeContext.prepare(connection, "cluster/survey");
                 ResultSet rows = call.executeQuery()) {
-            while (rows.next()) {
-                survey.add(rows);
-            }
+            return survey.read(rows).layout();
         }
-        return survey.survey().layout();
     }
 
     @Override

@@ -44,9 +44,6 @@ final class DeadlockGuard implements SharedTransaction, AutoCloseable {
     private static final Duration CANCEL_INTERVAL = Duration.ofMillis(20);
     private static final CompletableFuture<Void> DONE = CompletableFuture.completedFuture(null);
 
-    /** A deadlock, and the application's own lock timeout. */
-    private static final Set<String> LOCK_ERRORS = Set.of("40P01", "55P03");
-
     private final StoreContext storeContext;
     private final Platform platform;
     private final Connection connection;
@@ -213,9 +210,8 @@ final class DeadlockGuard implements SharedTransaction, AutoCloseable {
     /** Records a failure, in case the server has ended the conflict first. The handler may catch that error. */
     void failed(Throwable failure) {
         for (Throwable cause : CauseChain.of(failure)) {
-            if (shared
-                    && cause instanceof SQLException sql
-                    && LOCK_ERRORS.contains(String.valueOf(sql.getSQLState()))) {
+            // A deadlock, and the application's own lock timeout.
+            if (shared && cause instanceof SQLException sql && SqlFailures.lockConflict(sql)) {
                 conflict = true;
             }
         }

@@ -21,12 +21,7 @@ import java.util.function.ToLongFunction;
 public final class EnqueueStatementCollector {
 
     private final Checkpoint checkpoint;
-    private final Map<String, Binding> statements = new LinkedHashMap<>();
-
-    @FunctionalInterface
-    private interface Binding {
-        void bind(Parameters parameters) throws SQLException;
-    }
+    private final Map<String, FullCheckpointCall.Binder> statements = new LinkedHashMap<>();
 
     @FunctionalInterface
     private interface Rows<R> {
@@ -70,7 +65,7 @@ public final class EnqueueStatementCollector {
     }
 
     void bind(Parameters parameters) throws SQLException {
-        for (Binding statement : statements.values()) {
+        for (FullCheckpointCall.Binder statement : statements.values()) {
             statement.bind(parameters);
         }
     }

@@ -114,8 +114,7 @@ public record PostgresParked(StoreContext storeContext) implements Parked {
     }
 
     private long submit(String name, StoreContext.Call<?> arguments) {
-        return storeContext.connectionRunner().transaction("requesting a requeue or discard", connection -> {
-            storeContext.run(connection, "jdbc/begin-open");
+        return storeContext.openTransaction("requesting a requeue or discard", connection -> {
             long requested;
             try (NamedStatement call = storeContext.prepare(connection, name)) {
                 arguments.on(call);

@@ -32,7 +32,6 @@ public record PostgresErasures(StoreContext storeContext) implements Erasures {
     /** A transaction takes no further entity once it has rewritten this many events. */
     private static final int EVENTS_PER_TRANSACTION = 10_000;
 
-    private static final String LOCK_NOT_AVAILABLE = "55P03";
     private static final String NOT_IN_PREREQUISITE_STATE = "55000";
 
     @Override
@@ -54,7 +53,7 @@ public record PostgresErasures(StoreContext storeContext) implements Erasures {
                             .getFirst();
                 });
             } catch (SQLException e) {
-                if (LOCK_NOT_AVAILABLE.equals(e.getSQLState())) {
+                if (SqlFailures.lockTimeout(e)) {
                     throw new FanoutException(
                             what + ": an open transaction has held the entity's lock for 30 s; end it and call again."
                                     + " Do not erase inside a transaction that has appended to the entity",

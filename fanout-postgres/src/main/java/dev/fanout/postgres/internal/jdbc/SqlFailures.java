@@ -15,7 +15,6 @@ import java.sql.SQLTransientConnectionException;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
-import org.jspecify.annotations.Nullable;
 
 /** Classifies and translates driver exceptions, by SQLState where possible. */
 public final class SqlFailures {
@@ -127,14 +126,19 @@ public final class SqlFailures {
         return state(failure).equals("42501");
     }
 
-    /** Returns whether a write was rejected because another node owns the lease. */
-    public static boolean fenced(SQLException failure) {
-        return state(failure).equals("FO002");
+    /** Returns whether a statement has failed with lock_not_available. */
+    public static boolean lockTimeout(SQLException failure) {
+        return state(failure).equals("55P03");
+    }
+
+    /** Returns whether a statement has failed with lock_not_available or deadlock_detected. */
+    public static boolean lockConflict(SQLException failure) {
+        return lockTimeout(failure) || state(failure).equals("40P01");
     }
 
     /** Throws if the write was rejected because another node owns the lease. */
     public static void throwIfFenced(SQLException failure, Lease lease) {
-        if (fenced(failure)) {
+        if (state(failure).equals("FO002")) {
             throw new FencedException(lease);
         }
     }
@@ -162,7 +166,6 @@ public final class SqlFailures {
     }
 
     private static String state(SQLException failure) {
-        @Nullable String state = failure.getSQLState();
-        return state == null ? "" : state;
+        return Objects.requireNonNullElse(failure.getSQLState(), "");
     }
 }

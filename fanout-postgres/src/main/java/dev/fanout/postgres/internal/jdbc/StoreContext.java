@@ -131,6 +131,14 @@ public final class StoreContext {
         return connectionRunner.transaction(what, connection -> call(connection, 1, work, "jdbc/begin-open", name));
     }
 
+    /** Runs a step in a transaction, after {@code begin-open.sql} has had a round trip of its own. */
+    public <R, X extends Exception> R openTransaction(String what, PooledConnectionRunner.Step<R, X> step) throws X {
+        return connectionRunner.<R, X>transaction(what, connection -> {
+            run(connection, "jdbc/begin-open");
+            return step.on(connection);
+        });
+    }
+
     /** As {@link #call}, in a transaction that starts with {@code begin-engine.sql}. */
     public <R> R engineTransaction(String what, String name, Call<R> work) {
         return connectionRunner.transaction(what, tx -> callInEngine(tx, 2, work, "jdbc/begin-engine", name));

@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -56,20 +57,18 @@ final class WakeLockRequests {
 
     /** Returns the lanes whose locks should be acquired. */
     synchronized List<Integer> lanesToAcquire() {
-        List<Integer> found = new ArrayList<>(1);
-        lanes.forEach((lane, state) -> {
-            if (state.wanted && !state.held) {
-                found.add(lane);
-            }
-        });
-        return found;
+        return lanesWhere(state -> state.wanted && !state.held);
     }
 
     /** Returns the lanes whose locks should be released. */
     synchronized List<Integer> lanesToRelease() {
+        return lanesWhere(state -> state.pendingRelease != null);
+    }
+
+    private List<Integer> lanesWhere(Predicate<LockState> condition) {
         List<Integer> found = new ArrayList<>(1);
         lanes.forEach((lane, state) -> {
-            if (state.pendingRelease != null) {
+            if (condition.test(state)) {
                 found.add(lane);
             }
         });

@@ -22,7 +22,6 @@ import java.util.Set;
 public record PostgresPruning(StoreContext context) implements Pruning {
 
     private static final int CHUNKS_PER_BATCH = 50;
-    private static final String LOCK_NOT_AVAILABLE = "55P03";
 
     @Override
     public Map<Integer, HistoryPolicy> policies() {
@@ -138,7 +137,7 @@ public record PostgresPruning(StoreContext context) implements Pruning {
                     return batch;
                 } catch (SQLException e) {
                     SqlFailures.throwIfFenced(e, lease);
-                    if (LOCK_NOT_AVAILABLE.equals(e.getSQLState())) {
+                    if (SqlFailures.lockTimeout(e)) {
                         throw new LockTimeout(e);
                     }
                     throw e;

@@ -32,8 +32,7 @@ public final class PostgresRebuildRequests implements RebuildRequests {
     @Override
     public void submit(Request request, Duration timeout) {
         String channel = storeContext.channelNames().released();
-        storeContext.connectionRunner().transaction("requesting a rebuild", connection -> {
-            storeContext.run(connection, "jdbc/begin-open");
+        storeContext.openTransaction("requesting a rebuild", connection -> {
             try (NamedStatement call = storeContext.prepare(connection, "rebuild/submit-rebuild-request")) {
                 call.set("id", request.id().toString())
                         .set("child", request.child())
@@ -67,8 +66,7 @@ public final class PostgresRebuildRequests implements RebuildRequests {
 
     @Override
     public void refuse(UUID id, String reason) {
-        storeContext.connectionRunner().transaction("closing a rebuild request", connection -> {
-            storeContext.run(connection, "jdbc/begin-open");
+        storeContext.openTransaction("closing a rebuild request", connection -> {
             try (NamedStatement call = storeContext.prepare(connection, "rebuild/refuse-rebuild-request")) {
                 call.addCause(Causes.storable(reason)).add(id.toString());
                 return call.execute();

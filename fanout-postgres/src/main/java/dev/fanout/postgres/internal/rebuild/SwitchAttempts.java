@@ -7,6 +7,7 @@ import dev.fanout.internal.problem.RebuildProblems.Blocker;
 import dev.fanout.internal.store.Causes;
 import dev.fanout.internal.store.StoredCauses;
 import dev.fanout.jdbc.internal.NamedStatement;
+import dev.fanout.postgres.internal.jdbc.SqlFailures;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
 import dev.fanout.postgres.internal.rebuild.PostgresTableCopies.State;
 import dev.fanout.postgres.internal.rebuild.TableSwitch.Abandoned.Reason;
@@ -62,7 +63,7 @@ record SwitchAttempts(StoreContext context) {
     private String describe(Connection connection, State state, FanoutException failure) throws SQLException {
         Throwable error = Objects.requireNonNullElse(failure.getCause(), failure);
         String text = SqlErrorRedactor.message(error).lines().findFirst().orElse("");
-        if (!(error instanceof SQLException sql) || !TableSwitch.isLockConflict(sql)) {
+        if (!(error instanceof SQLException sql) || !SqlFailures.lockConflict(sql)) {
             return text;
         }
         List<LockHolder> holders = lockHolders(connection, state);

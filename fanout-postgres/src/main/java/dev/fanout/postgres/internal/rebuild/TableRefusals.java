@@ -3,6 +3,7 @@ package dev.fanout.postgres.internal.rebuild;
 
 import dev.fanout.internal.store.TableCopies.Truncation;
 import dev.fanout.jdbc.internal.Parameters;
+import dev.fanout.postgres.internal.jdbc.SqlFailures;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
 import java.sql.Connection;
 import java.sql.ResultSet;
@@ -92,7 +93,7 @@ record TableRefusals(StoreContext context) {
             statement.execute("set local lock_timeout = '500ms'; set local statement_timeout = 0");
             refusal = probe.refusal(statement);
         } catch (SQLException failure) {
-            if (!TableTruncation.isLockTimeout(failure)) {
+            if (!SqlFailures.lockTimeout(failure)) {
                 throw failure;
             }
         }

@@ -3,6 +3,7 @@ package dev.fanout.postgres.internal.rebuild;
 
 import dev.fanout.FanoutException;
 import dev.fanout.Rebuild;
+import dev.fanout.postgres.internal.jdbc.SqlFailures;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
 import dev.fanout.postgres.internal.rebuild.PostgresTableCopies.State;
 import dev.fanout.postgres.internal.rebuild.SwitchAttempts.LockHolder;
@@ -110,18 +111,13 @@ final class TableSwitch {
                 connection.releaseSavepoint(unlocked);
                 return;
             } catch (SQLException failure) {
-                if (!isLockConflict(failure) || at == 0 || round == LOCK_ROUNDS) {
+                if (!SqlFailures.lockConflict(failure) || at == 0 || round == LOCK_ROUNDS) {
                     throw failure;
                 }
                 connection.rollback(unlocked);
                 Collections.rotate(order.subList(0, at + 1), 1);
             }
         }
-    }
-
-    /** Returns whether a statement has failed with lock_not_available or deadlock_detected. */
-    static boolean isLockConflict(SQLException failure) {
-        return "55P03".equals(failure.getSQLState()) || "40P01".equals(failure.getSQLState());
     }
 
     /**

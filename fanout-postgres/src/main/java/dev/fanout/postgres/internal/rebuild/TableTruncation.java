@@ -3,6 +3,7 @@ package dev.fanout.postgres.internal.rebuild;
 
 import dev.fanout.FanoutException;
 import dev.fanout.jdbc.internal.NamedStatement;
+import dev.fanout.postgres.internal.jdbc.SqlFailures;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -25,7 +26,7 @@ record TableTruncation(StoreContext context) {
             TableSet.execute(connection, "set local lock_timeout = '200ms'");
             TableSet.execute(connection, "truncate " + tables);
         } catch (SQLException failure) {
-            if (!isLockTimeout(failure)) {
+            if (!SqlFailures.lockTimeout(failure)) {
                 throw failure;
             }
             connection.rollback(before);
@@ -40,9 +41,5 @@ record TableTruncation(StoreContext context) {
             List<String> holders = call.results().all(row -> row.getString(1));
             return holders.isEmpty() ? "another transaction" : String.join(" and ", holders);
         }
-    }
-
-    static boolean isLockTimeout(SQLException failure) {
-        return "55P03".equals(failure.getSQLState());
     }
 }

@@ -29,10 +29,8 @@ public record PostgresPromotions(StoreContext storeContext, Attachments attachme
     public List<String> confirm() {
         storeContext.connectionRunner().requireNoCopy(false);
         attachments.restored("an upgrade", false);
-        return storeContext.connectionRunner().transaction("confirming a move", connection -> {
-            storeContext.run(connection, "jdbc/begin-open");
-            return children(connection, "topology/confirm-move");
-        });
+        return storeContext.openTransaction(
+                "confirming a move", connection -> children(connection, "topology/confirm-move"));
     }
 
     @Override

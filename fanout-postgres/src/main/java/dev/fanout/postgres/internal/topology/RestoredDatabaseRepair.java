@@ -7,6 +7,7 @@ import dev.fanout.jdbc.internal.MultiResults;
 import dev.fanout.postgres.SqlFailedException;
 import dev.fanout.postgres.internal.jdbc.MissingPrivilegeErrors;
 import dev.fanout.postgres.internal.jdbc.ServerInfo;
+import dev.fanout.postgres.internal.jdbc.SqlFailures;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
@@ -26,8 +27,6 @@ public record RestoredDatabaseRepair(StoreContext storeContext) {
     private static final int SAMPLE = 2_000;
 
     private static final String MAY_NOT_RAISE = "FO008";
-    private static final String LOCK_NOT_AVAILABLE = "55P03";
-    private static final String DEADLOCK = "40P01";
 
     /** Runs when the store opens, before this process draws from any sequence. */
     public void prepare(ServerInfo serverInfo) {
@@ -70,11 +69,10 @@ public record RestoredDatabaseRepair(StoreContext storeContext) {
                         raised);
             }
         } catch (SQLException e) {
-            String state = e.getSQLState();
-            if (MAY_NOT_RAISE.equals(state)) {
+            if (MAY_NOT_RAISE.equals(e.getSQLState())) {
                 throw new StartRefusedException(String.valueOf(e.getMessage()), e);
             }
-            if (LOCK_NOT_AVAILABLE.equals(state) || DEADLOCK.equals(state)) {
+            if (SqlFailures.lockConflict(e)) {
                 throw new StoreUnavailableException(
                         "sequences are behind their data, and an open transaction prevents raising them: end"
                                 + " long transactions that have appended",
