@@ -33,7 +33,7 @@ record RollupTables(String rollup, Statements statements) {
         try (NamedStatement read = prepare(tx, "rollup/read-members")) {
             read.add(texts(entities, EntityRef::tenant))
                     .add(texts(entities, EntityRef::type))
-                    .add(ids(entities))
+                    .add(texts(entities, EntityRef::id))
                     .add(rollup);
             MultiResults members = read.results().skip(OPENING_RESULTS);
             return members.toMap(row -> entities.get(row.getInt(1) - 1), row -> new Share(row.getLong(2), member(row)));
@@ -55,7 +55,7 @@ record RollupTables(String rollup, Statements statements) {
                 prepare(tx, "rollup/replace-members", "rollup/add-to-parts", "rollup/assert-members")) {
             call.setTexts("tenants", entities, EntityRef::tenant)
                     .setTexts("types", entities, EntityRef::type)
-                    .set("ids", ids(entities))
+                    .setTexts("ids", entities, EntityRef::id)
                     .setLongs("versions", shares, Share::version)
                     .setLongs(
                             "read_versions",
@@ -74,7 +74,7 @@ record RollupTables(String rollup, Statements statements) {
                     .set("rollup", rollup)
                     .add(texts(entities, EntityRef::tenant))
                     .add(texts(entities, EntityRef::type))
-                    .add(ids(entities))
+                    .add(texts(entities, EntityRef::id))
                     .add(rollup);
             call.execute();
         }
@@ -102,10 +102,6 @@ record RollupTables(String rollup, Statements statements) {
         all.addAll(List.of(names));
         all.add("rollup/restore-planner-settings");
         return statements.prepare(tx, all.toArray(String[]::new));
-    }
-
-    private static String[] ids(List<EntityRef> entities) {
-        return texts(entities, EntityRef::id);
     }
 
     private static <V> @Nullable String[] texts(List<V> values, Function<V, @Nullable String> text) {

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.postgres.internal.cluster;
 
-import dev.fanout.postgres.internal.jdbc.PooledConnectionRunner;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
@@ -12,18 +11,13 @@ import java.sql.Types;
  * Increments a node's heartbeat counter and publishes its relays' last poll times. Uses a dedicated connection, so that
  * the node keeps its leases when handlers exhaust the pool. Falls back to the pool if there are no direct connections.
  */
-record Heartbeat(StoreContext storeContext) implements AutoCloseable {
+record Heartbeat(StoreContext storeContext) {
 
     boolean beat(long node) {
         storeContext.heartbeatStarted();
-        boolean known = run("raising the heartbeat", connection -> beat(connection, node));
+        boolean known = storeContext.outsidePool("raising the heartbeat", connection -> beat(connection, node));
         storeContext.heartbeatAnswered();
         return known;
-    }
-
-    /** Runs a statement on the heartbeat's connection. It may be run twice. */
-    <R> R run(String what, PooledConnectionRunner.Step<R, RuntimeException> step) {
-        return storeContext.outsidePool(what, step);
     }
 
     private boolean beat(Connection connection, long node) throws SQLException {
@@ -39,11 +33,5 @@ record Heartbeat(StoreContext storeContext) implements AutoCloseable {
             statement.setLong(4, node);
             return statement.executeUpdate() == 1;
         }
-    }
-
-    /** Closes the connection without waiting. A heartbeat in progress fails. */
-    @Override
-    public void close() {
-        storeContext.closeOutsidePool();
     }
 }

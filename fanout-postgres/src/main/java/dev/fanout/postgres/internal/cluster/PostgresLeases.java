@@ -92,7 +92,7 @@ public final class PostgresLeases implements Leases, AutoCloseable {
     @Override
     public void knows(long node, Set<String> children) {
         String channel = storeContext.channelNames().released();
-        heartbeat.run("storing a node's children", connection -> {
+        storeContext.outsidePool("storing a node's children", connection -> {
             Array names = connection.createArrayOf("text", children.toArray());
             statements.run(connection, "cluster/set-node-children", names, node, channel);
             return true;
@@ -250,7 +250,7 @@ public final class PostgresLeases implements Leases, AutoCloseable {
     /** Closes the heartbeat's connection. */
     @Override
     public void close() {
-        heartbeat.close();
+        storeContext.closeOutsidePool();
     }
 
     @Override

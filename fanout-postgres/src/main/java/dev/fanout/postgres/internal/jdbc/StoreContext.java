@@ -184,6 +184,7 @@ public final class StoreContext {
                 : connectionRunner.autocommit(what, step);
     }
 
+    /** Closes the connection without waiting. A heartbeat in progress fails. */
     public void closeOutsidePool() {
         heartbeat.close();
     }

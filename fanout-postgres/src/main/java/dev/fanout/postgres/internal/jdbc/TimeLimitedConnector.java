@@ -8,7 +8,7 @@ import java.sql.SQLException;
 import java.sql.SQLTransientConnectionException;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
+import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -104,11 +104,8 @@ public final class TimeLimitedConnector {
 
     private static Connection awaitResult(Attempt attempt) throws SQLException {
         try {
-            return attempt.result.get();
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new SQLTransientConnectionException("interrupted while connecting", "08001", e);
-        } catch (ExecutionException e) {
+            return attempt.result.join();
+        } catch (CompletionException e) {
             if (e.getCause() instanceof SQLException failure) {
                 throw failure;
             }

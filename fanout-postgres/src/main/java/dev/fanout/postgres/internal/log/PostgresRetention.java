@@ -4,10 +4,8 @@ package dev.fanout.postgres.internal.log;
 import dev.fanout.internal.store.Lease;
 import dev.fanout.internal.store.Retention;
 import dev.fanout.internal.store.StreamPartition;
-import dev.fanout.jdbc.internal.Parameters;
 import dev.fanout.postgres.internal.jdbc.PipelinedTransactions;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
-import java.sql.SQLException;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
@@ -41,31 +39,25 @@ public final class PostgresRetention implements Retention {
         List<String> names =
                 List.of("log/await-attaching", "log/remove-records", "log/prune-delivered", "log/assert-lease");
         return transactions.call("removing old records", lease, names, call -> {
-            bind(lease, partition, from, before, limit, call);
+            // await-attaching
+            call.set("stream", partition.stream())
+                    // remove-records
+                    .set("first_partition", partition.partition())
+                    .set("end_partition", partition.partition() + 1)
+                    .set("stream", partition.stream())
+                    .set("partition", partition.partition())
+                    .set("from_position", from)
+                    .set("before_micros", ChronoUnit.MICROS.between(Instant.EPOCH, before))
+                    .set("limit", limit)
+                    // prune-delivered
+                    .set("stream", partition.stream())
+                    .set("partition", partition.partition())
+                    .set("keep_from", from)
+                    .set("limit", limit * DELIVERIES_PER_RECORD)
+                    // assert-lease
+                    .addLease(lease);
             return call.results().skip(1).one(row -> new Batch(row.getLong(1), row.getLong(2)));
         });
-    }
-
-    private static void bind(
-            Lease lease, StreamPartition partition, long from, Instant before, int limit, Parameters to)
-            throws SQLException {
-        // await-attaching
-        to.set("stream", partition.stream())
-                // remove-records
-                .set("first_partition", partition.partition())
-                .set("end_partition", partition.partition() + 1)
-                .set("stream", partition.stream())
-                .set("partition", partition.partition())
-                .set("from_position", from)
-                .set("before_micros", ChronoUnit.MICROS.between(Instant.EPOCH, before))
-                .set("limit", limit)
-                // prune-delivered
-                .set("stream", partition.stream())
-                .set("partition", partition.partition())
-                .set("keep_from", from)
-                .set("limit", limit * DELIVERIES_PER_RECORD)
-                // assert-lease
-                .addLease(lease);
     }
 
     @Override

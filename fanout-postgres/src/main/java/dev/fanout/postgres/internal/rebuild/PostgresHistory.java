@@ -2,6 +2,7 @@
 package dev.fanout.postgres.internal.rebuild;
 
 import dev.fanout.EntityRef;
+import dev.fanout.Event;
 import dev.fanout.HistoryPage;
 import dev.fanout.internal.store.History;
 import dev.fanout.internal.store.Layout.Attachment;
@@ -66,9 +67,33 @@ public record PostgresHistory(StoreContext context) implements History {
         return new Page(records, examined, entity, version, examined < found);
     }
 
+    /** Reads an entity's history, one page per statement. */
     @Override
     public HistoryPage readEntity(EntityRef entity, long after, int limit, long bytes) {
-        return new EntityHistoryQuery(context).read(entity, after, limit, bytes);
+        return context.readByIndex("reading an entity's history", "rebuild/read-entity-history", call -> {
+            call.set("after_version", after)
+                    .set("limit", limit)
+                    .set("byte_limit", bytes)
+                    .set("tenant", entity.tenant())
+                    .set("type", entity.type())
+                    .set("id", entity.id());
+            return historyPage(call.results().rows());
+        });
+    }
+
+    private HistoryPage historyPage(ResultSet rows) throws SQLException {
+        EventRowMapper mapper = new EventRowMapper(rows, context.codec());
+        List<Event> events = new ArrayList<>();
+        long oldest = 0;
+        long latest = 0;
+        while (rows.next()) {
+            oldest = rows.getLong("oldest_version");
+            latest = rows.getLong("latest_version");
+            int incarnation = rows.getInt("incarnation");
+            mapper.recordIfComplete()
+                    .ifPresent(record -> events.add(record.event().in(incarnation)));
+        }
+        return new HistoryPage(events, oldest, latest);
     }
 
     @Override

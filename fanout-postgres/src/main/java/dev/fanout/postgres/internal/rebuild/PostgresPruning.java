@@ -4,11 +4,11 @@ package dev.fanout.postgres.internal.rebuild;
 import dev.fanout.HistoryPolicy;
 import dev.fanout.internal.store.Lease;
 import dev.fanout.internal.store.Pruning;
+import dev.fanout.internal.store.Pruning.Expired;
 import dev.fanout.jdbc.internal.NamedStatement;
 import dev.fanout.postgres.internal.jdbc.EventRowMapper;
 import dev.fanout.postgres.internal.jdbc.SqlFailures;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
-import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Instant;
@@ -132,7 +132,8 @@ public record PostgresPruning(StoreContext context) implements Pruning {
                     ResultSet row = call.results().skip(3).rows();
                     Batch batch = batch(row);
                     if (row.getBoolean(5)) {
-                        deleteEntities(connection, 2L * limit); // the examined and the retried events
+                        // the examined and the retried events
+                        context.run(connection, "rebuild/delete-generated-entities", 2L * limit);
                     }
                     return batch;
                 } catch (SQLException e) {
@@ -146,10 +147,6 @@ public record PostgresPruning(StoreContext context) implements Pruning {
         } catch (LockTimeout busy) {
             return new Batch(0, after, true, Set.of());
         }
-    }
-
-    private void deleteEntities(Connection connection, long limit) throws SQLException {
-        context.run(connection, "rebuild/delete-generated-entities", limit);
     }
 
     private static Batch batch(ResultSet row) throws SQLException {
@@ -189,9 +186,29 @@ public record PostgresPruning(StoreContext context) implements Pruning {
         });
     }
 
+    /** Deletes expired history, one batch per transaction. A batch may scan the log, so it gets the long timeout. */
     @Override
     public Expired expire(Lease lease, Instant before, Set<Integer> needed, long after, int limit) {
-        return new HistoryExpiry(context).expire(lease, before, needed, after, limit);
+        return context.connectionRunner().longTransaction("pruning expired history", connection -> {
+            try (NamedStatement call =
+                    context.prepare(connection, "jdbc/begin-engine", "rebuild/expire-history", "log/assert-lease")) {
+                call.add(context.idleTimeout())
+                        .add(EventRowMapper.micros(before))
+                        .add(numbers(needed))
+                        .add(after)
+                        .add(limit)
+                        .addLease(lease);
+                return call.results().skip(2).one(PostgresPruning::expired);
+            } catch (SQLException e) {
+                SqlFailures.throwIfFenced(e, lease);
+                throw e;
+            }
+        });
+    }
+
+    private static Expired expired(ResultSet row) throws SQLException {
+        Integer[] needed = (Integer[]) row.getArray(4).getArray();
+        return new Expired(row.getLong(1), row.getLong(2), row.getBoolean(3), Set.of(needed));
     }
 
     @Override
