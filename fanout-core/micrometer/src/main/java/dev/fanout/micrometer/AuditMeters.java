@@ -11,7 +11,6 @@ import java.util.function.DoubleSupplier;
 import java.util.function.Supplier;
 import java.util.function.ToDoubleFunction;
 import java.util.function.ToLongFunction;
-import java.util.stream.Collectors;
 
 /** The gauges of all audits. One query per refresh supplies all of them. */
 final class AuditMeters extends KeyedMeters<String, Summary> {
@@ -20,20 +19,19 @@ final class AuditMeters extends KeyedMeters<String, Summary> {
             Map.of("missing", Summary::missing, "different", Summary::different, "excess", Summary::excess);
 
     private final Supplier<List<Summary>> source;
-    private final MeterGroup parent;
 
     AuditMeters(Supplier<List<Summary>> source, MeterGroup parent) {
+        super(parent, Summary::name);
         this.source = source;
-        this.parent = parent;
     }
 
     /** A failure must fail the whole refresh. Otherwise the alerts on findings would end, and no other would start. */
     void refresh() {
-        update(source.get().stream().collect(Collectors.toMap(Summary::name, audit -> audit)));
+        update(source.get());
     }
 
     @Override
-    List<MeterGroup> register(String name) {
+    List<MeterGroup> register(MeterGroup parent, String name) {
         MeterGroup group = parent.with("audit", name);
         group.timeGauge(
                 "fanout.audit.pass.age",

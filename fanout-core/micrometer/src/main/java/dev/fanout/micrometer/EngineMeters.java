@@ -155,7 +155,7 @@ final class EngineMeters {
                     .filter(problem -> problem.kind().equals("order_broken"))
                     .map(problem -> problem.subject().replaceFirst("@.*", ""))
                     .collect(Collectors.toSet());
-            queues.refresh(statistics);
+            queues.update(statistics);
             rates.refresh(limits);
             throttled = limits.stream()
                     .filter(Limit::throttled)

@@ -5,35 +5,48 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.DoubleSupplier;
+import java.util.function.Function;
 import java.util.function.ToDoubleFunction;
+import java.util.stream.Collectors;
 
-/** Keeps gauges in the registry for each key of the latest reading, and for no other. */
+/** Keeps gauges in the registry for each key of the latest reading. */
 abstract class KeyedMeters<K, V> {
 
+    private final MeterGroup parent;
+    private final Function<V, K> keyOf;
     private final Map<K, List<MeterGroup>> groups = new HashMap<>();
     private volatile Map<K, V> values = Map.of();
     private boolean removed;
 
+    KeyedMeters(MeterGroup parent, Function<V, K> keyOf) {
+        this.parent = parent;
+        this.keyOf = keyOf;
+    }
+
     /** Registers the gauges of a new key, and returns their groups. */
-    abstract List<MeterGroup> register(K key);
+    abstract List<MeterGroup> register(MeterGroup parent, K key);
+
+    /** Adds the gauges of new keys. Those of absent keys stay, and report NaN. */
+    final synchronized void add(List<V> current) {
+        if (!removed) {
+            values = current.stream().collect(Collectors.toMap(keyOf, value -> value));
+            values.keySet().forEach(key -> groups.computeIfAbsent(key, _ -> register(parent, key)));
+        }
+    }
 
     /** Adds and removes gauges to match. */
-    final synchronized void update(Map<K, V> current) {
-        if (removed) {
-            return;
-        }
-        values = current;
-        current.keySet().forEach(key -> groups.computeIfAbsent(key, this::register));
+    final synchronized void update(List<V> current) {
+        add(current);
         groups.forEach((key, meters) -> {
-            if (!current.containsKey(key)) {
+            if (!values.containsKey(key)) {
                 meters.forEach(MeterGroup::remove);
             }
         });
-        groups.keySet().retainAll(current.keySet());
+        groups.keySet().retainAll(values.keySet());
     }
 
     final synchronized void remove() {
-        update(Map.of());
+        update(List.of());
         removed = true;
     }
 

@@ -3,23 +3,16 @@ package dev.fanout.micrometer;
 
 import dev.fanout.Queue.Statistics;
 import java.util.List;
-import java.util.stream.Collectors;
 
 /** The gauges of all queues, tagged by queue and never by instance. */
 final class QueueMeters extends KeyedMeters<String, Statistics> {
 
-    private final MeterGroup parent;
-
     QueueMeters(MeterGroup parent) {
-        this.parent = parent;
-    }
-
-    void refresh(List<Statistics> current) {
-        update(current.stream().collect(Collectors.toMap(Statistics::queue, queue -> queue)));
+        super(parent, Statistics::queue);
     }
 
     @Override
-    List<MeterGroup> register(String name) {
+    List<MeterGroup> register(MeterGroup parent, String name) {
         MeterGroup group = parent.with("child", name);
         group.gauge("fanout.queue.items", "Items that wait or are in flight", read(name, Statistics::items));
         group.gauge("fanout.queue.dead.items", "Items that are dead now", read(name, Statistics::dead));

@@ -5,25 +5,22 @@ import dev.fanout.RateLimits.Limit;
 import dev.fanout.RateLimits.Target;
 import java.util.List;
 import java.util.Locale;
-import java.util.stream.Collectors;
 
 /** The gauges of the rate limits. A single instance's limit has none, because no tag holds an instance. */
 final class RateLimitMeters extends KeyedMeters<Target, Limit> {
 
-    private final MeterGroup parent;
-
     RateLimitMeters(MeterGroup parent) {
-        this.parent = parent;
+        super(parent, Limit::target);
     }
 
     void refresh(List<Limit> current) {
         update(current.stream()
                 .filter(limit -> limit.target().instance().isEmpty())
-                .collect(Collectors.toMap(Limit::target, limit -> limit)));
+                .toList());
     }
 
     @Override
-    List<MeterGroup> register(Target target) {
+    List<MeterGroup> register(MeterGroup parent, Target target) {
         MeterGroup group = parent.with("child", target.child())
                 .with("scope", target.scope().name().toLowerCase(Locale.ROOT));
         group.gauge(
