@@ -148,14 +148,9 @@ final class ChildPage {
         model.with("until", exchange.readUntil());
         ParkedPage page = EngineAccess.of(children).parkedPage(name, cause.isEmpty() ? null : cause, from, PAGE_SIZE);
         List<ParkedCause> causes = EngineAccess.of(children).parkedCauses(name, MAX_CAUSES + 1);
-        Function<ParkedEntity, ParkedOutlook> outlooks =
-                EngineAccess.of(children).outlooksOf(name, null, page.entities());
         model.withRows("causes", causes, MAX_CAUSES, this::cause)
                 .with("moreCauses", causes.size() > MAX_CAUSES ? MAX_CAUSES : 0)
-                .withRows(
-                        "entities",
-                        page.entities(),
-                        parked -> parkedRow(exchange, name, parked, outlooks.apply(parked)))
+                .withList("entities", parkedRows(exchange, name, page.entities()))
                 .with("filtered", !cause.isEmpty())
                 .with("searchUrl", exchange.url("/parked", "child", name))
                 .with("allUrl", pageUrl("", ""))
@@ -183,18 +178,16 @@ final class ChildPage {
                 .with("discard", exchange.button("Discard…", "discard", target));
     }
 
-    /** Returns the values that describe a parked entity, with its buttons. */
-    static Model parkedRow(Exchange exchange, String child, ParkedEntity parked) {
-        return parkedRow(
-                exchange,
-                child,
-                parked,
-                EngineAccess.of(exchange.fanout().children())
-                        .outlooksOf(child, null, List.of(parked))
-                        .apply(parked));
+    /** Returns the values that describe each parked entity, with its buttons. */
+    static List<Model> parkedRows(Exchange exchange, String child, List<ParkedEntity> entities) {
+        Function<ParkedEntity, ParkedOutlook> outlooks =
+                EngineAccess.of(exchange.fanout().children()).outlooksOf(child, null, entities);
+        return entities.stream()
+                .map(parked -> parkedRow(exchange, child, parked, outlooks.apply(parked)))
+                .toList();
     }
 
-    static Model parkedRow(Exchange exchange, String child, ParkedEntity parked, ParkedOutlook outlook) {
+    private static Model parkedRow(Exchange exchange, String child, ParkedEntity parked, ParkedOutlook outlook) {
         EntityRef entity = parked.entity();
         String[] target = ParkedActions.target(child, entity);
         String label = (outlook.nextRetryAt().isPresent() ? "Retry now" : "Requeue")

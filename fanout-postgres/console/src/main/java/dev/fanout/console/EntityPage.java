@@ -160,6 +160,9 @@ final class EntityPage {
                         retried || failure.isPresent() ? ParkedActions.retryButton(exchange, child, entity) : null)
                 .with("isQueue", trace.queue())
                 .with("appliedVersion", delivery.appliedVersion())
-                .with("parked", parked.map(found -> ChildPage.parkedRow(exchange, child, found)));
+                .with(
+                        "parked",
+                        parked.map(found -> ChildPage.parkedRows(exchange, child, List.of(found))
+                                .getFirst()));
     }
 }

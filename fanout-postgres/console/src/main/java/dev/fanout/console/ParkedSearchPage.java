@@ -3,14 +3,11 @@ package dev.fanout.console;
 
 import dev.fanout.Children;
 import dev.fanout.Inspector;
-import dev.fanout.ParkedEntity;
 import dev.fanout.internal.bridge.EngineAccess;
 import dev.fanout.internal.bridge.ParkedOperations.ParkedPage;
-import dev.fanout.internal.bridge.ParkedOutlook;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import java.util.function.Function;
 
 /** Searches the parked entities of one child, or of all children in the order of their names. */
 final class ParkedSearchPage {
@@ -76,12 +73,8 @@ final class ParkedSearchPage {
             if (room == 0 && !page.entities().isEmpty()) {
                 return url(name, "");
             }
-            Function<ParkedEntity, ParkedOutlook> outlooks =
-                    EngineAccess.of(exchange.fanout().children()).outlooksOf(name, null, page.entities());
-            for (ParkedEntity parked : page.entities()) {
-                rows.add(ChildPage.parkedRow(exchange, name, parked, outlooks.apply(parked))
-                        .with("child", name)
-                        .with("childUrl", exchange.childUrl(name)));
+            for (Model row : ChildPage.parkedRows(exchange, name, page.entities())) {
+                rows.add(row.with("child", name).with("childUrl", exchange.childUrl(name)));
             }
             if (page.next().isPresent()) {
                 return url(name, page.next().get());
