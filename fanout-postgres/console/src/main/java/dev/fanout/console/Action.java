@@ -11,27 +11,21 @@ import org.slf4j.LoggerFactory;
 /**
  * A change that a form requests.
  *
- * @param name the action's name in the URL and the audit log
  * @param target describes what changes, for the audit log
  * @param confirmation the page that the operator must confirm first; null if the change is not destructive
  * @param returnUrl the page that shows the result unless the form names its {@link Exchange#origin}
  * @param result the result if the change applied to anything
  * @param change makes the change, and returns the number of entities, items or children that it applied to
  */
-record Action(
-        String name,
-        String target,
-        @Nullable Page confirmation,
-        String returnUrl,
-        Result result,
-        Supplier<Long> change) {
+record Action(String target, @Nullable Page confirmation, String returnUrl, Result result, Supplier<Long> change) {
 
     private static final Logger AUDIT = LoggerFactory.getLogger("dev.fanout.console.audit");
 
     /** Makes and logs the change, and returns the URL to redirect to. */
     String execute(Exchange exchange) {
         String user = exchange.request().user();
-        String entry = "user=" + (user == null ? "-" : quoted(user)) + " action=" + name + " " + target;
+        String entry =
+                "user=" + (user == null ? "-" : quoted(user)) + " action=" + exchange.actionName() + " " + target;
         long count;
         try {
             count = change.get();

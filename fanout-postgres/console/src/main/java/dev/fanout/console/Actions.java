@@ -25,29 +25,23 @@ final class Actions {
     /** Shorter than the deadline of a request, so that the operator sees the result. */
     private static final Duration OWNER_TIMEOUT = Duration.ofSeconds(15);
 
-    private final String name;
     private final Exchange exchange;
     private final Snapshot snapshot;
     private final Children<?> children;
     private final Rebuilds<?> rebuilds;
 
-    private Actions(String name, Exchange exchange, Snapshot snapshot) {
-        this.name = name;
+    Actions(Exchange exchange, Snapshot snapshot) {
         this.exchange = exchange;
         this.snapshot = snapshot;
         children = exchange.fanout().children();
         rebuilds = exchange.fanout().rebuilds();
     }
 
-    static Action parse(String name, Exchange exchange, Snapshot snapshot) {
-        return new Actions(name, exchange, snapshot).parse();
-    }
-
-    private Action parse() {
-        return switch (name) {
-            case "requeue" -> new ParkedActions(name, exchange, child()).requeue();
-            case "retry" -> new ParkedActions(name, exchange, child()).retry();
-            case "discard" -> new ParkedActions(name, exchange, child()).discard();
+    Action parse() {
+        return switch (exchange.actionName()) {
+            case "requeue" -> new ParkedActions(exchange, child()).requeue();
+            case "retry" -> new ParkedActions(exchange, child()).retry();
+            case "discard" -> new ParkedActions(exchange, child()).discard();
             case "discard-event" -> discardEvent();
             case "pause" -> onChild("", null, Result.PAUSED, () -> count(children.pause(child())));
             case "resume" -> onChild("", null, Result.RESUMED, () -> count(children.resume(child())));
@@ -55,14 +49,14 @@ final class Actions {
             case "cancel-rebuild" -> cancelRebuild();
             case "force-switch" -> switchAnyway("Force the switch", " of ", rebuilds::forceSwitch);
             case "accept-fewer-rows" -> switchAnyway("Accept fewer rows", " for ", rebuilds::acceptFewerRows);
-            case "requeue-dead", "discard-dead" -> new DeadItemActions(name, exchange, child()).parse();
+            case "requeue-dead", "discard-dead" -> new DeadItemActions(exchange, child()).parse();
             case "requeue-parked", "pause-instance", "resume-instance", "retry-instance" ->
-                new QueueActions(name, exchange, child()).parse();
-            case "refresh-documents" -> new DocumentActions(name, exchange).refresh();
-            case "confirm-deletions" -> new DocumentActions(name, exchange).confirmDeletions();
-            case "cancel-refresh" -> new DocumentActions(name, exchange).cancelRefresh();
-            case "run-audit" -> new AuditActions(name, exchange).run();
-            case "repair-audit" -> new AuditActions(name, exchange).repair();
+                new QueueActions(exchange, child()).parse();
+            case "refresh-documents" -> new DocumentActions(exchange).refresh();
+            case "confirm-deletions" -> new DocumentActions(exchange).confirmDeletions();
+            case "cancel-refresh" -> new DocumentActions(exchange).cancelRefresh();
+            case "run-audit" -> new AuditActions(exchange).run();
+            case "repair-audit" -> new AuditActions(exchange).repair();
             default -> throw Refusal.notFound("The console has no such action.");
         };
     }
@@ -91,13 +85,13 @@ final class Actions {
         if (version == 0) {
             throw Refusal.invalid("The parameter \"version\" must be 1 or more.");
         }
-        Page confirmation = confirmation(
+        Page confirmation = exchange.confirmation(
                 "Discard one event of " + child + "?",
                 "This discards version " + version + " of the entity " + entity + ". " + child
                         + " will not receive it unless you rebuild it, and continues with the entity's later events."
                         + " No fallback runs for it.",
-                "Discard");
-        confirmation.with("url", exchange.url("/actions/" + name, target(child, entity, version)));
+                "Discard",
+                target(child, entity, version));
         return onChild(Action.fields(entity) + " version=" + version, confirmation, Result.EVENT_DISCARDED, () -> {
             Children.DiscardResult result = children.discardEvent(child, entity, version, OWNER_TIMEOUT);
             if (result != Children.DiscardResult.DISCARDED) {
@@ -212,12 +206,11 @@ final class Actions {
     private Action onChild(String target, @Nullable Page confirmation, Result result, Supplier<Long> change) {
         String child = child();
         return new Action(
-                name, "child=" + Action.quoted(child) + target, confirmation, exchange.childUrl(child), result, change);
+                "child=" + Action.quoted(child) + target, confirmation, exchange.childUrl(child), result, change);
     }
 
     private Page confirmation(String question, String warning, String label) {
-        String url = exchange.url("/actions/" + name, "child", child());
-        return Page.confirmation(question, warning, label, url, exchange.childUrl(child()));
+        return exchange.confirmation(question, warning, label, "child", child());
     }
 
     private static long count(boolean changed) {

@@ -9,12 +9,10 @@ import org.jspecify.annotations.Nullable;
 /** Turns the parameters of a POST about an audit into an {@link Action}. Changes nothing itself. */
 final class AuditActions {
 
-    private final String name;
     private final Exchange exchange;
     private final Summary audit;
 
-    AuditActions(String name, Exchange exchange) {
-        this.name = name;
+    AuditActions(Exchange exchange) {
         this.exchange = exchange;
         audit = AuditPages.audit(exchange, exchange.required("audit"));
     }
@@ -54,8 +52,16 @@ final class AuditActions {
     }
 
     private Page confirmation() {
-        String url = exchange.url(
-                "/actions/" + name,
+        String warning = "A node checks the data again, writes the missing and different entries (now "
+                + Formats.number(audit.missing()) + " and " + Formats.number(audit.different())
+                + "), and deletes the excess ones (now " + Formats.number(audit.excess())
+                + "). It repairs nothing more once it finds more than " + entries(audit.findings())
+                + ". If the expected values are wrong, correct them instead.";
+        String question = "Repair " + entries(audit.findings()) + " of " + audit.name() + "?";
+        return exchange.confirmation(
+                question,
+                warning,
+                "Repair",
                 "audit",
                 audit.name(),
                 "missing",
@@ -64,18 +70,10 @@ final class AuditActions {
                 Long.toString(audit.different()),
                 "excess",
                 Long.toString(audit.excess()));
-        String warning = "A node checks the data again, writes the missing and different entries (now "
-                + Formats.number(audit.missing()) + " and " + Formats.number(audit.different())
-                + "), and deletes the excess ones (now " + Formats.number(audit.excess())
-                + "). It repairs nothing more once it finds more than " + entries(audit.findings())
-                + ". If the expected values are wrong, correct them instead.";
-        String question = "Repair " + entries(audit.findings()) + " of " + audit.name() + "?";
-        return Page.confirmation(question, warning, "Repair", url, exchange.auditUrl(audit.name()));
     }
 
     private Action action(String target, @Nullable Page confirmation, Result result, Supplier<Long> change) {
         return new Action(
-                name,
                 "audit=" + Action.quoted(audit.name()) + target,
                 confirmation,
                 exchange.auditUrl(audit.name()),

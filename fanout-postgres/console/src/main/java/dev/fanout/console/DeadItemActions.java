@@ -17,14 +17,14 @@ import java.util.stream.Stream;
  * <p>The confirmation passes on the number of its items and their latest time of death. An item that dies later, also after a requeue,
  * is left out by that time. The number detects one that had died earlier, but was not yet committed.
  */
-record DeadItemActions(String name, Exchange exchange, String child) {
+record DeadItemActions(Exchange exchange, String child) {
 
     private static final List<String> SELECTION =
             List.of("child", "scope", "tenant", "instance", "cause", "type", "id", "version");
 
     Action parse() {
         DeadItemOperations queue = EngineAccess.of(exchange.fanout().queue(child));
-        boolean discards = name.equals("discard-dead");
+        boolean discards = exchange.actionName().equals("discard-dead");
         String instance = exchange.optional("instance");
         Review review = review(queue, instance);
         if (exchange.confirmed() && review.items().size() > exchange.number("items", 0)) {
@@ -34,12 +34,11 @@ record DeadItemActions(String name, Exchange exchange, String child) {
                 ? exchange.url("/queues", "name", child)
                 : exchange.url("/queue", "name", child, "tenant", exchange.tenant(), "instance", instance);
         return new Action(
-                name,
                 SELECTION.stream()
                         .filter(parameter -> !exchange.optional(parameter).isEmpty())
                         .map(parameter -> parameter + "=" + Action.quoted(exchange.optional(parameter)))
                         .collect(Collectors.joining(" ")),
-                exchange.confirmed() || review.items().isEmpty() ? null : confirmation(review, discards, returnUrl),
+                exchange.confirmed() || review.items().isEmpty() ? null : confirmation(review, discards),
                 returnUrl,
                 discards ? Result.ITEMS_DISCARDED : Result.ITEMS_REQUEUED,
                 () -> discards ? queue.discardReviewed(review) : queue.requeueReviewed(review));
@@ -77,7 +76,7 @@ record DeadItemActions(String name, Exchange exchange, String child) {
                 "The dead items have changed since they were counted. Nothing was changed. Review them again.");
     }
 
-    private Page confirmation(Review review, boolean discards, String back) {
+    private Page confirmation(Review review, boolean discards) {
         int count = review.items().size();
         String items = Formats.count(count, "dead item", "dead items");
         long instances = review.items().stream()
@@ -102,7 +101,7 @@ record DeadItemActions(String name, Exchange exchange, String child) {
                 .toArray(String[]::new);
         String label = discards ? "Discard" : "Requeue";
         String question = label + " " + items + " of " + child + "?";
-        return Page.confirmation(question, warning, label, exchange.url("/actions/" + name, query), back)
+        return exchange.confirmation(question, warning, label, query)
                 .with("example", String.join("\n", review.messages()));
     }
 }

@@ -12,13 +12,11 @@ import org.jspecify.annotations.Nullable;
 /** Turns the parameters of a POST about documents into an {@link Action}. Changes nothing itself. */
 final class DocumentActions {
 
-    private final String name;
     private final Exchange exchange;
     private final DocumentStatus status;
     private final Rebuilds<?> rebuilds;
 
-    DocumentActions(String name, Exchange exchange) {
-        this.name = name;
+    DocumentActions(Exchange exchange) {
         this.exchange = exchange;
         status = DocumentPages.definition(exchange, exchange.required("definition"));
         rebuilds = exchange.fanout().rebuilds();
@@ -109,7 +107,6 @@ final class DocumentActions {
     private Action action(String target, @Nullable Page confirmation, Result result, Supplier<Long> change) {
         String definition = status.name();
         return new Action(
-                name,
                 "definition=" + Action.quoted(definition) + target,
                 confirmation,
                 exchange.documentsUrl(definition),
@@ -118,7 +115,6 @@ final class DocumentActions {
     }
 
     private Page confirmation(String question, String warning, String label, String parameter, String value) {
-        String url = exchange.url("/actions/" + name, "definition", status.name(), parameter, value);
-        return Page.confirmation(question, warning, label, url, exchange.documentsUrl(status.name()));
+        return exchange.confirmation(question, warning, label, "definition", status.name(), parameter, value);
     }
 }

@@ -32,6 +32,8 @@ record Exchange(
         Csrf csrf,
         Set<String> stopped) {
 
+    static final String ACTIONS = "/actions/";
+
     private static final int MAX_PAYLOAD_CHARS = 10_000;
 
     /** Matches a page of the console with its encoded query, and no address that leads elsewhere. */
@@ -181,7 +183,7 @@ record Exchange(
                         .with("label", label)
                         .with("action", action)
                         .with("bounded", false)
-                        .with("url", url("/actions/" + action, target))
+                        .with("url", url(ACTIONS + action, target))
                 : null;
     }
 
@@ -190,6 +192,22 @@ record Exchange(
     Model bulkButton(String label, String action, String... target) {
         Model button = button(label, action, target);
         return button == null ? null : button.with("bounded", true);
+    }
+
+    /** Returns the name of the requested action, as the URL and the audit log have it. */
+    String actionName() {
+        return request.path().substring(ACTIONS.length());
+    }
+
+    /** Returns a page that asks before the requested action. Its button repeats the action with this query. */
+    Page confirmation(String question, String warning, String label, String... query) {
+        Model model = new Model()
+                .with("warning", warning)
+                .with("label", label)
+                .with("example", "")
+                .with("rebuild", false)
+                .with("url", url(request.path(), query));
+        return new Page("confirm", question, 0, model);
     }
 
     /** Returns the values of the template {@code entity-link}. */

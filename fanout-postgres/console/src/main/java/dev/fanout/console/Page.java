@@ -11,18 +11,6 @@ package dev.fanout.console;
  */
 record Page(String template, String title, int refreshSeconds, Model model) {
 
-    /** Returns a page that asks before an action. Its button posts to {@code url}, and {@code back} cancels. */
-    static Page confirmation(String question, String warning, String label, String url, String back) {
-        Model model = new Model()
-                .with("warning", warning)
-                .with("label", label)
-                .with("example", "")
-                .with("rebuild", false)
-                .with("url", url)
-                .with("back", back);
-        return new Page("confirm", question, 0, model);
-    }
-
     /** Adds a value to the model, or replaces it. */
     Page with(String name, Object value) {
         model.with(name, value);

@@ -14,7 +14,6 @@ import org.jspecify.annotations.Nullable;
 /** Turns the parameters of a POST about parked entities into an {@link Action}. Changes nothing itself. */
 final class ParkedActions {
 
-    private final String name;
     private final Exchange exchange;
     private final String child;
     private final Children<?> children;
@@ -22,8 +21,7 @@ final class ParkedActions {
     private final @Nullable EntityRef entity;
 
     /** The scope is explicit, so that a lost parameter cannot widen a discard to all entities. */
-    ParkedActions(String name, Exchange exchange, String child) {
-        this.name = name;
+    ParkedActions(Exchange exchange, String child) {
         this.exchange = exchange;
         this.child = child;
         children = exchange.fanout().children();
@@ -130,9 +128,7 @@ final class ParkedActions {
         Stream<String> selection = Stream.of("child", "scope", "cause", "tenant", "type", "id")
                 .flatMap(parameter -> Stream.of(parameter, exchange.optional(parameter)));
         String[] query = Stream.concat(selection, Stream.of(bound, value)).toArray(String[]::new);
-        String url = exchange.url("/actions/" + name, query);
-        return Page.confirmation(question, warning, label, url, exchange.childUrl(child))
-                .with("example", String.join("\n", messages));
+        return exchange.confirmation(question, warning, label, query).with("example", String.join("\n", messages));
     }
 
     private Action action(@Nullable Page confirmation, Result result, Supplier<Long> change) {
@@ -140,6 +136,6 @@ final class ParkedActions {
                 ? Action.fields(entity)
                 : cause != null ? " cause=" + Action.quoted(cause) : " scope=all";
         return new Action(
-                name, "child=" + Action.quoted(child) + target, confirmation, exchange.childUrl(child), result, change);
+                "child=" + Action.quoted(child) + target, confirmation, exchange.childUrl(child), result, change);
     }
 }

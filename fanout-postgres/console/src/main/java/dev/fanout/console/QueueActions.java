@@ -7,14 +7,14 @@ import java.time.Instant;
 import java.util.function.Supplier;
 
 /** The actions on a queue's instances. */
-record QueueActions(String name, Exchange exchange, String child) {
+record QueueActions(Exchange exchange, String child) {
 
     Action parse() {
         Queue queue = exchange.fanout().queue(child);
         Instant until = exchange.until();
         String tenant = exchange.tenant();
         String id = exchange.required("instance");
-        return switch (name) {
+        return switch (exchange.actionName()) {
             case "pause-instance" -> action(Result.INSTANCE_PAUSED, () -> queue.pause(tenant, id) ? 1L : 0L);
             case "resume-instance" -> action(Result.INSTANCE_RESUMED, () -> queue.resume(tenant, id) ? 1L : 0L);
             case "retry-instance" -> action(Result.RETRYING, () -> queue.retryNow(tenant, id));
@@ -30,7 +30,6 @@ record QueueActions(String name, Exchange exchange, String child) {
         String tenant = exchange.tenant();
         String instance = exchange.required("instance");
         return new Action(
-                name,
                 "child=" + Action.quoted(child) + " tenant=" + Action.quoted(tenant) + " instance="
                         + Action.quoted(instance),
                 null,

@@ -22,7 +22,6 @@ final class Router {
     private static final Duration SNAPSHOT_DEADLINE = Duration.ofSeconds(5);
 
     private static final Duration PAGE_DEADLINE = Duration.ofSeconds(20);
-    private static final String ACTIONS = "/actions/";
     private static final Map<String, String> SECURITY_HEADERS = Map.of(
             "Content-Security-Policy",
             "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self';"
@@ -59,7 +58,7 @@ final class Router {
 
     Console.Response route(Exchange exchange) {
         try {
-            return exchange.request().path().startsWith(ACTIONS) ? act(exchange) : show(exchange);
+            return exchange.request().path().startsWith(Exchange.ACTIONS) ? act(exchange) : show(exchange);
         } catch (Refusal refusal) {
             return error(exchange, refusal);
         } catch (StoreUnavailableException e) {
@@ -110,13 +109,11 @@ final class Router {
                     403, "The console is read-only", "Nothing was changed. Configure it as writable to allow changes.");
         }
         exchange.csrf().check();
-        String name = exchange.request().path().substring(ACTIONS.length());
         Snapshot snapshot = snapshot(exchange);
-        Action action = workers.read(PAGE_DEADLINE, () -> Actions.parse(name, exchange.with(snapshot), snapshot));
+        Action action = workers.read(PAGE_DEADLINE, () -> new Actions(exchange.with(snapshot), snapshot).parse());
         Page confirmation = action.confirmation();
         if (confirmation != null && !exchange.confirmed()) {
-            confirmation.model().with("back", exchange.originUrl(action.returnUrl()));
-            return page(exchange, 200, confirmation);
+            return page(exchange, 200, confirmation.with("back", exchange.originUrl(action.returnUrl())));
         }
         String location = workers.write(PAGE_DEADLINE, () -> action.execute(exchange));
         return response(303, Map.of("Location", location), new byte[0]);
@@ -135,7 +132,7 @@ final class Router {
         Map<String, String> headers = new HashMap<>();
         headers.put("Content-Type", "text/html; charset=utf-8");
         if (status == 405) {
-            headers.put("Allow", exchange.request().path().startsWith(ACTIONS) ? "POST" : "GET, HEAD");
+            headers.put("Allow", exchange.request().path().startsWith(Exchange.ACTIONS) ? "POST" : "GET, HEAD");
         }
         // A refused POST from another site arrives without the cookie, and must not replace the open tabs' token.
         if (exchange.writable() && status == 200) {
