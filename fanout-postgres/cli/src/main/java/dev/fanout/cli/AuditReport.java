@@ -22,13 +22,8 @@ final class AuditReport {
 
     private AuditReport() {}
 
-    static boolean isAbout(Status.Problem problem) {
-        return problem.kind().matches("audit_(findings|failing|stopped|overdue|repair_refused|incomplete)");
-    }
-
     static Exit list(Session session, List<Summary> all) {
-        Status status = EngineAccess.lag(session.fanout());
-        List<Status.Problem> problems = problems(status, all);
+        List<Status.Problem> problems = problems(session, all);
         List<String> lines = table(all);
         problems.stream()
                 .map(problem -> "next: " + session.command("audit show", problem.subject()))
@@ -40,8 +35,7 @@ final class AuditReport {
     }
 
     static Exit show(Session session, Summary audit, int limit, boolean payloads) {
-        Status status = EngineAccess.lag(session.fanout());
-        List<Status.Problem> problems = problems(status, List.of(audit));
+        List<Status.Problem> problems = problems(session, List.of(audit));
         List<Finding> findings = session.fanout().audits().findings(audit.name(), limit);
         boolean truncated = audit.findings() > findings.size();
         List<String> lines = new ArrayList<>();
@@ -82,8 +76,7 @@ final class AuditReport {
 
     /** Prints the state after a requested pass. */
     static Exit result(Session session, Summary audit, Map<String, Object> json, String message) {
-        Status status = EngineAccess.lag(session.fanout());
-        List<Status.Problem> problems = problems(status, List.of(audit));
+        List<Status.Problem> problems = problems(session, List.of(audit));
         List<String> lines = table(List.of(audit));
         lines.addFirst(message);
         if (!problems.isEmpty()) {
@@ -150,10 +143,12 @@ final class AuditReport {
                 "repairRefusal", audit.repairRefusal());
     }
 
-    private static List<Status.Problem> problems(Status status, List<Summary> audits) {
+    private static List<Status.Problem> problems(Session session, List<Summary> audits) {
         List<String> names = audits.stream().map(Summary::name).toList();
-        return status.problems().stream()
-                .filter(problem -> isAbout(problem) && names.contains(problem.subject()))
+        return EngineAccess.lag(session.fanout()).problems().stream()
+                .filter(problem ->
+                        problem.kind().matches("audit_(findings|failing|stopped|overdue|repair_refused|incomplete)")
+                                && names.contains(problem.subject()))
                 .toList();
     }
 

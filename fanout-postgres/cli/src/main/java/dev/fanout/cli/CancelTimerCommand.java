@@ -1,9 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.cli;
 
-import dev.fanout.Fanout;
-import dev.fanout.FanoutException;
-import java.sql.Connection;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
@@ -25,21 +22,12 @@ final class CancelTimerCommand implements Action {
     public Exit run(Session session) {
         String timer = "timer '" + key + "' of tenant " + tenant.orDefault();
         confirmation.require(session, "delete " + timer + ", whose events are then never appended");
-        if (!cancel(session.fanout())) {
+        if (!session.inTransaction(
+                "could not cancel the timer", tx -> session.fanout().cancel(tx, tenant.orDefault(), key))) {
             throw CommandFailure.failed(
                     timer + " has fired or does not exist",
                     "Check the key and --tenant. To list the waiting timers: " + session.command("timers"));
         }
         return session.succeed(Json.object("tenant", tenant.orDefault(), "key", key), "Cancelled the timer.");
-    }
-
-    private boolean cancel(Fanout<Connection> fanout) {
-        try {
-            return fanout.inTransaction(tx -> fanout.cancel(tx, tenant.orDefault(), key));
-        } catch (RuntimeException failure) {
-            throw failure;
-        } catch (Exception failure) {
-            throw new FanoutException("could not cancel the timer", failure);
-        }
     }
 }

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.cli;
 
+import java.util.List;
+import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Ends a command with an exit code, and a message that gives the cause and the remedy. */
@@ -27,6 +30,25 @@ final class CommandFailure extends RuntimeException {
 
     static CommandFailure usage(String problem, String remedy) {
         return new CommandFailure(Exit.USAGE, problem, remedy);
+    }
+
+    /** Returns what is built from the arguments. Turns a refusal of one of them into a usage error with this remedy. */
+    static <T> T requireValid(Supplier<T> fromArguments, String remedy) {
+        try {
+            return fromArguments.get();
+        } catch (IllegalArgumentException invalid) {
+            throw usage(String.valueOf(invalid.getMessage()), remedy);
+        }
+    }
+
+    /** Returns the element with a name, or fails with the names of all after the label. */
+    static <T> T requireNamed(List<T> all, Function<T, String> nameOf, String name, String problem, String label) {
+        return all.stream()
+                .filter(one -> nameOf.apply(one).equals(name))
+                .findFirst()
+                .orElseThrow(() -> failed(
+                        problem + " '" + name + "'",
+                        label + ": " + all.stream().map(nameOf).toList()));
     }
 
     /** Refuses text in which the JVM has replaced bytes that it could not decode. Never quotes it: it may be a password. */

@@ -38,9 +38,11 @@ final class FindCommand implements Action {
 
     @Override
     public Exit run(Session session) {
-        ValueSearch search = search(session.output());
-        List<EntityRef> hits =
-                session.fanout().findEntities(search, session.output().progressBar());
+        Output output = session.output();
+        String given = value != null ? value : output.ask(output.canAsk() ? "Value: " : "");
+        CommandFailure.requireDecoded("the value", given);
+        ValueSearch search = CommandFailure.requireValid(() -> search(given), "See: fanout find --help");
+        List<EntityRef> hits = session.fanout().findEntities(search, output.progressBar());
         Table table = new Table("TENANT", "TYPE", "ID");
         hits.forEach(hit -> table.add(hit.tenant(), hit.type(), hit.id()));
         List<String> lines = table.linesOr("No entity" + (type == null ? "" : " of type " + type)
@@ -60,15 +62,9 @@ final class FindCommand implements Action {
         return session.succeed(Json.object("entities", hits, "warning", WARNING), lines);
     }
 
-    private ValueSearch search(Output output) {
-        String given = value != null ? value : output.ask(output.canAsk() ? "Value: " : "");
-        CommandFailure.requireDecoded("the value", given);
-        try {
-            ValueSearch search = ValueSearch.of(given);
-            search = tenant == null ? search : search.tenant(tenant);
-            return type == null ? search : search.entityType(type);
-        } catch (IllegalArgumentException invalid) {
-            throw CommandFailure.usage(String.valueOf(invalid.getMessage()), "See: fanout find --help");
-        }
+    private ValueSearch search(String given) {
+        ValueSearch search = ValueSearch.of(given);
+        search = tenant == null ? search : search.tenant(tenant);
+        return type == null ? search : search.entityType(type);
     }
 }

@@ -31,7 +31,9 @@ final class HistoryPolicyCommand implements Action {
 
     @Override
     public Exit run(Session session) {
-        Optional<HistoryPolicy> wanted = Optional.ofNullable(policy).map(HistoryPolicyCommand::parse);
+        Optional<HistoryPolicy> wanted = Optional.ofNullable(policy)
+                .map(text -> CommandFailure.requireValid(
+                        () -> HistoryPolicy.parse(text), "See: fanout history-policy --help"));
         Duration retention = session.stream(stream).retention();
         Rebuilds<?> rebuilds = session.fanout().rebuilds();
         Optional<HistoryPolicy> before = rebuilds.historyPolicy(stream);
@@ -52,14 +54,6 @@ final class HistoryPolicyCommand implements Action {
                         ? stream + " has no history policy: it keeps all events, or follows its parent stream."
                         : stream + " has the history policy " + shown + ". Every event stays for at least the"
                                 + " stream's retention, " + Units.duration(retention) + ".");
-    }
-
-    private static HistoryPolicy parse(String text) {
-        try {
-            return HistoryPolicy.parse(text);
-        } catch (IllegalArgumentException invalid) {
-            throw CommandFailure.usage(String.valueOf(invalid.getMessage()), "See: fanout history-policy --help");
-        }
     }
 
     private String effect(HistoryPolicy wanted) {

@@ -92,10 +92,11 @@ final class ParkedSelection {
         Children<?> children = session.fanout().children();
         if (type != null && id != null) {
             EntityRef entity = tenant.entity(type, id);
-            return one(
-                    session,
-                    entity,
-                    ofInstance.isPresent() ? ofInstance.get().requeue(entity) : children.requeue(child, entity));
+            boolean found = ofInstance.isPresent() ? ofInstance.get().requeue(entity) : children.requeue(child, entity);
+            if (!found) {
+                throw notParked(session, child, entity);
+            }
+            return 1;
         }
         if (ofInstance.isPresent()) {
             return ofInstance.get().requeue();
@@ -148,13 +149,6 @@ final class ParkedSelection {
     private Optional<ParkedEntities> ofInstance(Session session) {
         return Optional.ofNullable(instance)
                 .map(name -> session.fanout().queue(child).parked(tenant.orDefault(), name));
-    }
-
-    private long one(Session session, EntityRef entity, boolean found) {
-        if (!found) {
-            throw notParked(session, child, entity);
-        }
-        return 1;
     }
 
     static ParkedEntity find(Session session, String child, Optional<ParkedEntities> ofInstance, EntityRef entity) {

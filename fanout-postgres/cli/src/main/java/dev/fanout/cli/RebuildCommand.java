@@ -23,6 +23,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
@@ -180,7 +181,7 @@ final class RebuildCommand implements Action {
         AtomicLong nextStatus = new AtomicLong(System.nanoTime());
         try {
             return rebuilds.await(child, wait.timeout, progress -> {
-                        Optional<Rebuild> now = poll(rebuilds);
+                        Optional<Rebuild> now = unlessDown(Optional.empty(), () -> rebuilds.latest(child));
                         progressBar.accept(labelled(session, progress, now));
                         if (System.nanoTime() - nextStatus.get() < 0) {
                             return;
@@ -211,7 +212,10 @@ final class RebuildCommand implements Action {
         } else if (now.filter(rebuild -> rebuild.state() == Rebuild.State.DROPPING
                         || rebuild.state().isOver())
                 .isPresent()) {
-            switched = switched || hasSwitched(session);
+            switched = switched
+                    || unlessDown(
+                            false,
+                            () -> EngineAccess.of(session.fanout().inspect()).hasSwitched(child));
             what = switched
                     ? child + " has switched to the rebuilt data; cleaning up"
                     : "dropping the unused copy of " + child;
@@ -221,24 +225,16 @@ final class RebuildCommand implements Action {
         return new Progress(what, progress.done(), progress.total(), progress.elapsed(), progress.over());
     }
 
-    private boolean hasSwitched(Session session) {
-        try {
-            return EngineAccess.of(session.fanout().inspect()).hasSwitched(child);
-        } catch (StoreUnavailableException outage) {
-            return false;
-        }
-    }
-
     /** Ends the wait from inside the progress callback. */
     private static final class SwitchBlocked extends RuntimeException {
         private static final long serialVersionUID = 1L;
     }
 
-    private Optional<Rebuild> poll(Rebuilds<?> rebuilds) {
+    private static <T> T unlessDown(T fallback, Supplier<T> query) {
         try {
-            return rebuilds.latest(child);
+            return query.get();
         } catch (StoreUnavailableException outage) {
-            return Optional.empty(); // the wait outlasts an outage
+            return fallback; // the wait outlasts an outage
         }
     }
 
@@ -251,16 +247,14 @@ final class RebuildCommand implements Action {
         if (rebuild.state().isOver()) {
             return Optional.empty();
         }
-        try {
-            return session.fanout().inspect().problems(EngineAccess.lag(session.fanout())).stream()
-                    .filter(problem -> Set.of("switch_blocked", "rebuild_failing", "rebuild_stalled")
-                            .contains(problem.kind()))
-                    .filter(problem ->
-                            problem.subject().equals(child) || problem.subject().startsWith(child + "@"))
-                    .max(Comparator.comparing(RebuildCommand::blocksSwitch));
-        } catch (StoreUnavailableException outage) {
-            return Optional.empty();
-        }
+        List<Status.Problem> problems =
+                unlessDown(List.of(), () -> session.fanout().inspect().problems(EngineAccess.lag(session.fanout())));
+        return problems.stream()
+                .filter(problem -> Set.of("switch_blocked", "rebuild_failing", "rebuild_stalled")
+                        .contains(problem.kind()))
+                .filter(problem ->
+                        problem.subject().equals(child) || problem.subject().startsWith(child + "@"))
+                .max(Comparator.comparing(RebuildCommand::blocksSwitch));
     }
 
     private Rebuild start(Session session, Rebuilds<?> rebuilds) {

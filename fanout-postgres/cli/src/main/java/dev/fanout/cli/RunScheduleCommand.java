@@ -2,7 +2,6 @@
 package dev.fanout.cli;
 
 import dev.fanout.Fanout;
-import dev.fanout.FanoutException;
 import dev.fanout.Queue;
 import dev.fanout.internal.bridge.EngineAccess;
 import dev.fanout.internal.bridge.Schedules;
@@ -27,18 +26,11 @@ final class RunScheduleCommand implements Action {
                         "there is no schedule '" + name + "'",
                         "List the schedules: " + session.command("queue depths", Schedules.QUEUE)));
         Instant now = fanout.inspect().databaseTime().orElseThrow();
-        try {
-            fanout.inTransaction(tx -> {
-                String key = Schedules.ENTITY + "/" + name + "/now";
-                EngineAccess.of(fanout)
-                        .scheduleUndeclared(tx, key, now, Schedules.event(name, Schedules.REQUESTED, now));
-                return true;
-            });
-        } catch (RuntimeException failure) {
-            throw failure;
-        } catch (Exception failure) {
-            throw new FanoutException("could not request the run", failure);
-        }
+        session.inTransaction("could not request the run", tx -> {
+            String key = Schedules.ENTITY + "/" + name + "/now";
+            EngineAccess.of(fanout).scheduleUndeclared(tx, key, now, Schedules.event(name, Schedules.REQUESTED, now));
+            return true;
+        });
         return session.succeed(
                 Json.object("schedule", name, "dueAt", now, "paused", status.paused()),
                 "Requested a run." + (status.paused() ? " The schedule is paused, so resume it too." : ""));

@@ -4,10 +4,12 @@ package dev.fanout.cli;
 import com.zaxxer.hikari.HikariDataSource;
 import dev.fanout.Children;
 import dev.fanout.Fanout;
+import dev.fanout.FanoutException;
 import dev.fanout.Inspector;
 import dev.fanout.LagLimits;
 import dev.fanout.Settings;
 import dev.fanout.StartRefusedException;
+import dev.fanout.Work;
 import dev.fanout.internal.store.Declaration;
 import dev.fanout.internal.store.Storage;
 import dev.fanout.postgres.MigrationMode;
@@ -163,6 +165,17 @@ final class Session implements AutoCloseable {
         return fanout != null ? fanout : open(limits);
     }
 
+    /** Runs work in a transaction, and reports a checked exception with the given message. */
+    boolean inTransaction(String message, Work<Connection, Boolean> work) {
+        try {
+            return fanout().inTransaction(work);
+        } catch (RuntimeException failure) {
+            throw failure;
+        } catch (Exception failure) {
+            throw new FanoutException(message, failure);
+        }
+    }
+
     /** Creates or upgrades the schema. Opens the store without an engine, whose build() returns before a slow upgrade ends. */
     void migrate() {
         Declaration nothing = new Declaration(List.of(), List.of(), new LazyCodec(), Settings.defaults());
@@ -248,13 +261,7 @@ final class Session implements AutoCloseable {
     /** Returns a stored stream, or fails with the names of all. */
     Inspector.Stream stream(String name) {
         List<Inspector.Stream> streams = fanout().inspect().topology().streams();
-        return streams.stream()
-                .filter(stored -> stored.name().equals(name))
-                .findFirst()
-                .orElseThrow(() -> CommandFailure.failed(
-                        "there is no stream '" + name + "'",
-                        "Streams: "
-                                + streams.stream().map(Inspector.Stream::name).toList()));
+        return CommandFailure.requireNamed(streams, Inspector.Stream::name, name, "there is no stream", "Streams");
     }
 
     boolean isQueue(String name) {

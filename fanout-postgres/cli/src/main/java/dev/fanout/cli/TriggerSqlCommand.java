@@ -76,12 +76,7 @@ final class TriggerSqlCommand implements Action {
 
     @Override
     public Exit run(Session session) {
-        Documents definition;
-        try {
-            definition = withWatches(source().schema(session.schema()));
-        } catch (IllegalArgumentException invalid) {
-            throw CommandFailure.usage(String.valueOf(invalid.getMessage()), HELP);
-        }
+        Documents definition = CommandFailure.requireValid(() -> withWatches(source().schema(session.schema())), HELP);
         try {
             String sql = definition.triggerSql(session.dataSource());
             session.output().script(Json.object("definition", name, "schema", session.schema(), "sql", sql), sql);
