@@ -41,13 +41,13 @@ final class AuditCommands implements Action {
         return name == null ? new Listing().run(session) : details.show(session, name);
     }
 
-    /** The argument that names an audit. */
-    static final class Name {
+    /** A command whose argument names an audit. */
+    abstract static class OnAudit implements Action {
         @Parameters(
                 index = "0",
                 paramLabel = "NAME",
                 description = "The audit. A handler's audit has the handler's name.")
-        String value = "";
+        String name = "";
     }
 
     /** The options of a list of findings. */
@@ -76,30 +76,26 @@ final class AuditCommands implements Action {
     }
 
     @Command(name = "show", description = "List an audit's findings, oldest first.")
-    static final class Show implements Action {
-        @Mixin
-        Name name = new Name();
+    static final class Show extends OnAudit {
 
         @Mixin
         Details details = new Details();
 
         @Override
         public Exit run(Session session) {
-            return details.show(session, name.value);
+            return details.show(session, name);
         }
     }
 
     @Command(name = "run", description = "Start a pass now, and wait for its result. It replaces a running pass.")
-    static final class Start implements Action {
-        @Mixin
-        Name name = new Name();
+    static final class Start extends OnAudit {
 
         @Mixin
         WaitOptions wait = new WaitOptions();
 
         @Override
         public Exit run(Session session) {
-            Summary before = read(session, name.value);
+            Summary before = read(session, name);
             long pass = session.fanout().audits().run(before.name());
             Summary audit = await(session, before, pass, wait, now -> false);
             Map<String, Object> json = json(audit, pass);
@@ -113,9 +109,7 @@ final class AuditCommands implements Action {
     @Command(
             name = "repair",
             description = "Repair the known findings and those of a new pass, unless there are too many.")
-    static final class Repair implements Action {
-        @Mixin
-        Name name = new Name();
+    static final class Repair extends OnAudit {
 
         @Option(
                 names = "--max",
@@ -137,7 +131,7 @@ final class AuditCommands implements Action {
         @Override
         public Exit run(Session session) {
             checkOptions();
-            Summary reviewed = read(session, name.value);
+            Summary reviewed = read(session, name);
             if (!reviewed.repairable()) {
                 throw CommandFailure.failed(
                         "nothing was changed: the audit " + reviewed.name() + " only reads its data",
@@ -242,16 +236,14 @@ final class AuditCommands implements Action {
     }
 
     @Command(name = "remove", description = "Delete the state and the findings of an audit that is no longer declared.")
-    static final class Remove implements Action {
-        @Mixin
-        Name name = new Name();
+    static final class Remove extends OnAudit {
 
         @Mixin
         Confirmation confirmation = new Confirmation();
 
         @Override
         public Exit run(Session session) {
-            Summary audit = read(session, name.value);
+            Summary audit = read(session, name);
             confirmation.require(
                     session,
                     "delete the state and the findings of the audit " + audit.name()
@@ -264,12 +256,7 @@ final class AuditCommands implements Action {
 
     private static Summary read(Session session, String name) {
         List<Summary> all = session.fanout().audits().list();
-        return all.stream()
-                .filter(audit -> audit.name().equals(name))
-                .findFirst()
-                .orElseThrow(() -> CommandFailure.failed(
-                        "there is no audit '" + name + "'",
-                        "Audits: " + all.stream().map(Summary::name).toList()));
+        return CommandFailure.requireNamed(all, Summary::name, name, "there is no audit", "Audits");
     }
 
     /** Returns the audit's state once the pass is complete or has a result, the wait has ended, or no node runs the audit. */

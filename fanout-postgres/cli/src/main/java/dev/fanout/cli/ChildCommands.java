@@ -19,10 +19,15 @@ final class ChildCommands {
                 child + (changed ? " is now " : " is already ") + state + "." + advice);
     }
 
-    @Command(name = "pause", description = "Stop delivering to a handler or queue. It keeps its position.")
-    static final class Pause implements Action {
-        @Parameters(paramLabel = "CHILD", description = "The handler or queue.")
+    /** A command whose first argument names a child. */
+    abstract static class OnChild implements Action {
+
+        @Parameters(index = "0", paramLabel = "CHILD", description = "The handler or queue.")
         String child = "";
+    }
+
+    @Command(name = "pause", description = "Stop delivering to a handler or queue. It keeps its position.")
+    static final class Pause extends OnChild {
 
         @Override
         public Exit run(Session session) {
@@ -33,9 +38,7 @@ final class ChildCommands {
     }
 
     @Command(name = "resume", description = "Continue delivering to a paused handler or queue.")
-    static final class Resume implements Action {
-        @Parameters(paramLabel = "CHILD", description = "The handler or queue.")
-        String child = "";
+    static final class Resume extends OnChild {
 
         @Override
         public Exit run(Session session) {
@@ -48,10 +51,7 @@ final class ChildCommands {
     }
 
     @Command(name = "delay", description = "Set a handler's delay, until a deploy changes the declared one.")
-    static final class Delay implements Action {
-
-        @Parameters(index = "0", paramLabel = "CHILD", description = "The handler or queue.")
-        String child = "";
+    static final class Delay extends OnChild {
 
         @Parameters(
                 index = "1",
@@ -88,9 +88,7 @@ final class ChildCommands {
     }
 
     @Command(name = "detach", description = "Remove a handler or queue, with its position and parked events.")
-    static final class Detach implements Action {
-        @Parameters(paramLabel = "CHILD", description = "The handler or queue.")
-        String child = "";
+    static final class Detach extends OnChild {
 
         @Mixin
         Confirmation confirmation = new Confirmation();

@@ -28,20 +28,15 @@ import picocli.CommandLine.Parameters;
         })
 final class DocumentCommands {
 
-    /** The argument that names a definition. */
-    static final class Definition {
+    /** A command whose argument names a definition. */
+    abstract static class OnDefinition implements Action {
         @Parameters(index = "0", paramLabel = "NAME", description = "The documents' definition.")
         String name = "";
 
         DocumentStatus read(Session session) {
             List<DocumentStatus> all = session.fanout().inspect().documents();
-            return all.stream()
-                    .filter(status -> status.name().equals(name))
-                    .findFirst()
-                    .orElseThrow(() -> CommandFailure.failed(
-                            "there are no documents '" + name + "'",
-                            "Definitions: "
-                                    + all.stream().map(DocumentStatus::name).toList()));
+            return CommandFailure.requireNamed(
+                    all, DocumentStatus::name, name, "there are no documents", "Definitions");
         }
 
         /** Says why refreshes cannot make progress, if that is so. */
@@ -72,9 +67,7 @@ final class DocumentCommands {
     @Command(
             name = "show",
             description = "List a definition's refreshes, failing documents, watched tables and lookups.")
-    static final class Show implements Action {
-        @Mixin
-        Definition definition = new Definition();
+    static final class Show extends OnDefinition {
 
         @Option(
                 names = "--limit",
@@ -85,19 +78,17 @@ final class DocumentCommands {
 
         @Override
         public Exit run(Session session) {
-            DocumentStatus status = definition.read(session);
+            DocumentStatus status = read(session);
             DocumentReport.show(session, status, limit);
             if (status.refreshes() > 0) {
-                definition.noteIdleRefresher(session);
+                noteIdleRefresher(session);
             }
             return Exit.OK;
         }
     }
 
     @Command(name = "refresh", description = "Load documents again, and append those that differ. Does not wait.")
-    static final class Refresh implements Action {
-        @Mixin
-        Definition definition = new Definition();
+    static final class Refresh extends OnDefinition {
 
         @Parameters(index = "1..*", paramLabel = "ID", description = "The documents' ids.")
         List<String> ids = new ArrayList<>();
@@ -114,8 +105,7 @@ final class DocumentCommands {
                 throw CommandFailure.usage(
                         "give either --all, or ids that are not empty", "See: fanout documents refresh --help");
             }
-            DocumentStatus status = definition.read(session);
-            String name = status.name();
+            DocumentStatus status = read(session);
             List<String> distinct = ids.stream().distinct().toList();
             if (all) {
                 confirmation.require(
@@ -132,23 +122,20 @@ final class DocumentCommands {
                             "Requested a refresh of " + (all ? "all documents" : documents(distinct.size())) + " of "
                                     + name + ".",
                             "Follow it with: " + session.command("documents show", name));
-            definition.noteIdleRefresher(session);
+            noteIdleRefresher(session);
             return Exit.OK;
         }
     }
 
     @Command(name = "confirm-deletions", description = "Let the refreshes that exceeded the deletion limit delete.")
-    static final class ConfirmDeletions implements Action {
-        @Mixin
-        Definition definition = new Definition();
+    static final class ConfirmDeletions extends OnDefinition {
 
         @Mixin
         Confirmation confirmation = new Confirmation();
 
         @Override
         public Exit run(Session session) {
-            DocumentStatus status = definition.read(session);
-            String name = status.name();
+            DocumentStatus status = read(session);
             long confirmed = 0;
             if (status.heldDeletions() > 0) {
                 confirmation.require(
@@ -164,16 +151,14 @@ final class DocumentCommands {
                                     ? name + " has no held deletions."
                                     : "Confirmed the deletion of " + documents(confirmed) + " of " + name + ".");
             if (confirmed > 0) {
-                definition.noteIdleRefresher(session);
+                noteIdleRefresher(session);
             }
             return Exit.OK;
         }
     }
 
     @Command(name = "cancel", description = "Cancel a refresh that an operator or the application requested.")
-    static final class Cancel implements Action {
-        @Mixin
-        Definition definition = new Definition();
+    static final class Cancel extends OnDefinition {
 
         @Parameters(index = "1", paramLabel = "REFRESH", description = "The refresh's number, from documents show.")
         long number;
@@ -183,7 +168,7 @@ final class DocumentCommands {
 
         @Override
         public Exit run(Session session) {
-            String name = definition.read(session).name();
+            read(session); // fails for an unknown definition
             String subject = "refresh " + number + " of " + name;
             Optional<DocumentRefresh> refresh =
                     session.fanout().inspect().documentRefreshes(name, Integer.MAX_VALUE).stream()

@@ -67,78 +67,66 @@ final class InstanceCommands {
         }
     }
 
-    @Command(name = "pause", description = "Stop delivering to an instance. Its items wait.")
-    static final class Pause implements Action {
+    /** A command whose arguments name an instance. */
+    abstract static class OnInstance implements Action {
+
         @Mixin
         InstanceArguments named = new InstanceArguments();
 
+        Queue queue(Session session) {
+            named.requireExists(session);
+            return session.fanout().queue(named.queue);
+        }
+
+        Exit report(Session session, String key, Object value, String text) {
+            return session.succeed(
+                    Json.object(
+                            "queue",
+                            named.queue,
+                            "tenant",
+                            named.tenant.orDefault(),
+                            "instance",
+                            named.instance,
+                            key,
+                            value),
+                    text);
+        }
+    }
+
+    @Command(name = "pause", description = "Stop delivering to an instance. Its items wait.")
+    static final class Pause extends OnInstance {
+
         @Override
         public Exit run(Session session) {
-            boolean changed = queue(session, named).pause(named.tenant.orDefault(), named.instance);
+            boolean changed = queue(session).pause(named.tenant.orDefault(), named.instance);
             return report(
-                    session,
-                    named,
-                    "changed",
-                    changed,
-                    changed ? "Paused the instance." : "The instance was already paused.");
+                    session, "changed", changed, changed ? "Paused the instance." : "The instance was already paused.");
         }
     }
 
     @Command(name = "resume", description = "Resume a paused instance.")
-    static final class Resume implements Action {
-        @Mixin
-        InstanceArguments named = new InstanceArguments();
+    static final class Resume extends OnInstance {
 
         @Override
         public Exit run(Session session) {
-            boolean changed = queue(session, named).resume(named.tenant.orDefault(), named.instance);
+            boolean changed = queue(session).resume(named.tenant.orDefault(), named.instance);
             return report(
-                    session,
-                    named,
-                    "changed",
-                    changed,
-                    changed ? "Resumed the instance." : "The instance was not paused.");
+                    session, "changed", changed, changed ? "Resumed the instance." : "The instance was not paused.");
         }
     }
 
     @Command(name = "retry", description = "Retry the waiting items of an instance now.")
-    static final class Retry implements Action {
-        @Mixin
-        InstanceArguments named = new InstanceArguments();
+    static final class Retry extends OnInstance {
 
         @Override
         public Exit run(Session session) {
-            Queue queue = queue(session, named);
+            Queue queue = queue(session);
             long items = queue.retryNow(named.tenant.orDefault(), named.instance);
             boolean paused = queue.status(named.tenant.orDefault(), named.instance)
                     .filter(Queue.InstanceStatus::paused)
                     .isPresent();
             String text = "Made " + Text.count(items, "item", "items") + " due.";
-            return report(
-                    session,
-                    named,
-                    "items",
-                    items,
-                    paused ? text + " The instance is paused, so resume it too." : text);
+            return report(session, "items", items, paused ? text + " The instance is paused, so resume it too." : text);
         }
-    }
-
-    private static Queue queue(Session session, InstanceArguments named) {
-        named.requireExists(session);
-        return session.fanout().queue(named.queue);
-    }
-
-    private static Exit report(Session session, InstanceArguments named, String key, Object value, String text) {
-        return session.succeed(
-                Json.object(
-                        "queue",
-                        named.queue,
-                        "tenant",
-                        named.tenant.orDefault(),
-                        "instance",
-                        named.instance,
-                        key,
-                        value),
-                text);
     }
 }
