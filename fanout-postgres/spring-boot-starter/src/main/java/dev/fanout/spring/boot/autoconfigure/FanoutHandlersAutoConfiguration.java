@@ -73,7 +73,7 @@ public final class FanoutHandlersAutoConfiguration {
             ConfigurableListableBeanFactory factory,
             Environment environment,
             ResourceLoader resources) {
-        return new StartChecks(declarer, factory, environment, resources);
+        return new StartChecks(declarer, declarer.registry(), factory, environment, resources);
     }
 
     /** A post-processor takes only providers. Any other parameter would create the application's factory beans too early. */

@@ -37,25 +37,13 @@ import org.springframework.core.env.PropertyResolver;
 import org.springframework.core.io.ResourceLoader;
 
 /** Checks the annotated beans and their wiring once all singletons exist. */
-public final class StartChecks implements SmartInitializingSingleton {
-
-    private final HandlerDeclarer declarer;
-    private final HandlerRegistry registry;
-    private final ConfigurableListableBeanFactory factory;
-    private final PropertyResolver properties;
-    private final ResourceLoader resources;
-
-    public StartChecks(
-            HandlerDeclarer declarer,
-            ConfigurableListableBeanFactory factory,
-            PropertyResolver properties,
-            ResourceLoader resources) {
-        this.declarer = declarer;
-        this.registry = declarer.registry();
-        this.factory = factory;
-        this.properties = properties;
-        this.resources = resources;
-    }
+public record StartChecks(
+        HandlerDeclarer declarer,
+        HandlerRegistry registry,
+        ConfigurableListableBeanFactory factory,
+        PropertyResolver properties,
+        ResourceLoader resources)
+        implements SmartInitializingSingleton {
 
     @Override
     public void afterSingletonsInstantiated() {

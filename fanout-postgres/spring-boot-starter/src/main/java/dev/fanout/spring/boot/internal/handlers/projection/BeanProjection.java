@@ -107,8 +107,7 @@ public sealed class BeanProjection
     final ProjectionTarget target() {
         ProjectionTarget known = target;
         if (known == null) {
-            known = HandlerEntry.before(() -> new ProjectionTarget(
-                    declared.bean(), instance.get(), declared.role(), declared.methods(), declared.erasures()));
+            known = HandlerEntry.before(() -> ProjectionTarget.of(declared, instance.get()));
             target = known;
         }
         return known;

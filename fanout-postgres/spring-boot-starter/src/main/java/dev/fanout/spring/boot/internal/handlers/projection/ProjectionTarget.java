@@ -6,7 +6,6 @@ import dev.fanout.Outcome;
 import dev.fanout.Projection;
 import dev.fanout.TransactionalProjection;
 import dev.fanout.internal.handler.BatchMethod;
-import dev.fanout.spring.boot.internal.handlers.bean.BeanErasures;
 import dev.fanout.spring.boot.internal.handlers.bean.DeclaredBean;
 import dev.fanout.spring.boot.internal.handlers.bean.EventRoutes;
 import dev.fanout.spring.boot.internal.handlers.bean.InvocableMethod;
@@ -21,29 +20,27 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.util.ClassUtils;
 
 /** Calls a projection bean, or one of its generations, through the interface that it implements or through its annotated methods. */
-final class ProjectionTarget {
+record ProjectionTarget(
+        BeanProjection.Declared declared,
+        Object instance,
+        @Nullable Class<?> implemented,
+        EventRoutes methods,
+        boolean appliesBatches,
+        boolean canReset) {
 
-    private final DeclaredBean bean;
-    private final Object instance;
-    private final @Nullable Class<?> implemented;
-    private final EventRoutes methods;
-    private final BeanErasures erasures;
-    private final boolean batches;
-    private final boolean resets;
-
-    ProjectionTarget(DeclaredBean bean, Object instance, Role role, EventRoutes declared, BeanErasures erasures) {
+    static ProjectionTarget of(BeanProjection.Declared declared, Object instance) {
+        DeclaredBean bean = declared.bean();
+        Role role = declared.role();
         // A proxy overrides every method, so only the class behind it shows which defaults are in use.
         Class<?> type = DeclaredBean.targetClass(instance);
-        this.bean = bean;
-        this.instance = instance;
-        this.implemented = EventRoutes.interfaceOf(type, role);
-        this.methods = EventRoutes.of(bean, type, role, implemented).invocableOn(bean, instance, declared);
-        this.erasures = erasures;
-        this.batches = overridesBatch(type, role);
-        this.resets = implemented == null ? methods.canReset() : overridesReset(type, implemented);
+        Class<?> implemented = EventRoutes.interfaceOf(type, role);
+        EventRoutes methods =
+                EventRoutes.of(bean, type, role, implemented).invocableOn(bean, instance, declared.methods());
+        boolean resets = implemented == null ? methods.canReset() : overridesReset(type, implemented);
         if (role == Role.TRANSACTIONAL) {
             receivers(type, role, methods).forEach(method -> InvocableMethod.warnOfRetryAdvice(bean, type, method));
         }
+        return new ProjectionTarget(declared, instance, implemented, methods, overridesBatch(type, role), resets);
     }
 
     /** Lists the methods through which a class receives events. */
@@ -67,21 +64,9 @@ final class ProjectionTarget {
         return ClassUtils.getMethod(type, "reset", parameters).getDeclaringClass() != implemented;
     }
 
-    Object instance() {
-        return instance;
-    }
-
-    boolean appliesBatches() {
-        return batches;
-    }
-
-    boolean canReset() {
-        return resets;
-    }
-
     Outcome apply(Event event, @Nullable Connection tx) throws Exception {
         if (implemented == null) {
-            erasures.check(event);
+            declared.erasures().check(event);
             return methods.handle(instance, event, tx);
         }
         return ProxyEntry.call(
@@ -101,7 +86,7 @@ final class ProjectionTarget {
 
     void reset(@Nullable Connection tx) throws Exception {
         if (implemented == null) {
-            methods.reset(bean, instance, tx);
+            methods.reset(declared.bean(), instance, tx);
         } else if (implemented == Projection.class) {
             ((Projection) instance).reset();
         } else {
