@@ -12,6 +12,7 @@ import dev.fanout.spring.boot.FanoutConsumer;
 import dev.fanout.spring.boot.FanoutProjection;
 import dev.fanout.spring.boot.OnEvent;
 import dev.fanout.spring.boot.internal.handlers.HandlerRegistry;
+import dev.fanout.spring.boot.internal.handlers.bean.DeclaredBean;
 import dev.fanout.spring.boot.internal.handlers.bean.EventClasses;
 import dev.fanout.spring.boot.internal.transaction.HibernateTenancy;
 import java.lang.reflect.Method;
@@ -20,13 +21,11 @@ import java.sql.Connection;
 import java.util.Arrays;
 import java.util.Set;
 import java.util.stream.Stream;
-import org.springframework.aop.framework.AopProxyUtils;
 import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.core.GenericTypeResolver;
 import org.springframework.core.MethodIntrospector;
 import org.springframework.core.annotation.AnnotatedElementUtils;
-import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils.MethodFilter;
 
 /**
@@ -59,7 +58,7 @@ public record HandlerChecks(
     }
 
     private void check(String name) {
-        Class<?> type = ClassUtils.getUserClass(AopProxyUtils.ultimateTargetClass(beans.getBean(name)));
+        Class<?> type = DeclaredBean.targetClass(beans.getBean(name));
         String bean = "bean '" + name + "' (" + type.getName() + ")";
         MethodFilter handlers = method -> AnnotatedElementUtils.hasAnnotation(method, OnEvent.class);
         MethodIntrospector.selectMethods(type, handlers).forEach(method -> checkPayload(bean, type, method));

@@ -13,6 +13,7 @@ import dev.fanout.postgres.PostgresStore;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.BiFunction;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.source.InvalidConfigurationPropertyValueException;
 import org.springframework.util.unit.DataSize;
@@ -142,8 +143,7 @@ public final class PropertyMapping {
     /** Leaves out {@code including}, because a migration stores this declaration before the included streams may exist. */
     public static StreamSpec stream(String name, FanoutProperties.Stream from) {
         String key = "streams." + name;
-        return new Target<>(StreamSpec.named("unnamed"))
-                .set(key, name, (unnamed, value) -> StreamSpec.named(value))
+        return new Target<>(convert(key, name, StreamSpec::named))
                 .set(key + ".entities", from.entities(), (to, types) -> to.entities(types.toArray(String[]::new)))
                 .set(key + ".partitions", from.partitions(), StreamSpec::partitions)
                 .set(key + ".partitioner", from.partitioner(), StreamSpec::partitioner)
@@ -173,28 +173,33 @@ public final class PropertyMapping {
         return new InvalidConfigurationPropertyValueException("fanout." + key, value, reason);
     }
 
+    /** Converts the value of the property {@code fanout.<key>}, and names that property if the value is rejected. */
+    public static <V, R> R convert(String key, V value, Function<V, R> conversion) {
+        try {
+            return conversion.apply(value);
+        } catch (IllegalArgumentException rejected) {
+            throw invalid(key, value, rejected.getMessage());
+        }
+    }
+
     /** A builder, or an immutable value with withers. */
-    private static final class Target<T> {
+    public static final class Target<T> {
 
         private T target;
 
-        Target(T target) {
+        public Target(T target) {
             this.target = target;
         }
 
         /** Does nothing for a null value. */
-        <V> Target<T> set(String key, @Nullable V value, BiFunction<T, V, T> setter) {
+        public <V> Target<T> set(String key, @Nullable V value, BiFunction<T, V, T> setter) {
             if (value != null) {
-                try {
-                    target = setter.apply(target, value);
-                } catch (IllegalArgumentException rejected) {
-                    throw invalid(key, value, rejected.getMessage());
-                }
+                target = convert(key, value, present -> setter.apply(target, present));
             }
             return this;
         }
 
-        T get() {
+        public T get() {
             return target;
         }
     }

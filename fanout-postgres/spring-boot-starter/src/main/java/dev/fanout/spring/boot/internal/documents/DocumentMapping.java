@@ -6,91 +6,60 @@ import dev.fanout.StartRefusedException;
 import dev.fanout.StreamSpec;
 import dev.fanout.documents.Documents;
 import dev.fanout.spring.boot.internal.FanoutProperties;
+import dev.fanout.spring.boot.internal.PropertyMapping;
+import dev.fanout.spring.boot.internal.PropertyMapping.Target;
 import java.util.List;
 import java.util.function.BiFunction;
-import java.util.function.Function;
-import org.jspecify.annotations.Nullable;
-import org.springframework.boot.context.properties.source.InvalidConfigurationPropertyValueException;
 
 /** Builds a definition from the properties {@code fanout.documents.<name>.*}. An exception names the rejected property. */
 final class DocumentMapping {
 
-    private final String prefix;
-    private Documents definition;
-
-    private DocumentMapping(String name) {
-        prefix = "fanout.documents." + name;
-        definition = convert("", name, Documents::of);
-    }
+    private DocumentMapping() {}
 
     static Documents map(String name, FanoutProperties.Document from) {
-        return new DocumentMapping(name).apply(from);
-    }
-
-    private Documents apply(FanoutProperties.Document from) {
+        String key = "documents." + name;
+        Target<Documents> target = new Target<>(PropertyMapping.convert(key, name, Documents::of));
         if ((from.view() == null) == (from.query() == null)) {
-            throw StartRefusedException.of(prefix + " needs one source", "set either view or query");
+            throw StartRefusedException.of("fanout." + key + " needs one source", "set either view or query");
         }
-        set(".view", from.view(), Documents::view);
-        set(".query", from.query(), Documents::query);
-        set(".id-columns", from.idColumns(), (to, columns) -> to.idColumns(array(columns)));
-        set(
-                ".partial-children",
-                from.partialChildren(),
-                (to, names) -> names.isEmpty() ? to : to.partialChildren(array(names)));
-        set(".unwatched", from.unwatched(), (to, names) -> names.isEmpty() ? to : to.unwatched(array(names)));
-        set(
-                ".refresh-all-on",
-                from.refreshAllOn(),
-                (to, names) -> names.isEmpty() ? to : to.refreshAllOn(array(names)));
-        set(".allow-row-security", from.allowRowSecurity(), (to, allowed) -> allowed ? to.allowRowSecurity() : to);
-        set(".revision", from.revision(), Documents::revision);
-        // Setting the default would keep a refresh from committing several pages together.
-        set(".page-size", from.pageSize(), (to, size) -> size == 500 ? to : to.pageSize(size));
-        set(".refresh-rate", from.refreshRate(), Documents::refreshRate);
-        set(".deletion-limit", from.deletionLimit(), Documents::deletionLimit);
-        set(".sweep-budget", from.sweepBudget(), Documents::sweepBudget);
+        target.set(key + ".view", from.view(), Documents::view)
+                .set(key + ".query", from.query(), Documents::query)
+                .set(key + ".id-columns", from.idColumns(), (to, ids) -> to.idColumns(ids.toArray(String[]::new)))
+                .set(key + ".partial-children", from.partialChildren(), ifAny(Documents::partialChildren))
+                .set(key + ".unwatched", from.unwatched(), ifAny(Documents::unwatched))
+                .set(key + ".refresh-all-on", from.refreshAllOn(), ifAny(Documents::refreshAllOn))
+                .set(key + ".allow-row-security", from.allowRowSecurity(), (to, on) -> on ? to.allowRowSecurity() : to)
+                .set(key + ".revision", from.revision(), Documents::revision)
+                // Setting the default would keep a refresh from committing several pages together.
+                .set(key + ".page-size", from.pageSize(), (to, size) -> size == 500 ? to : to.pageSize(size))
+                .set(key + ".refresh-rate", from.refreshRate(), Documents::refreshRate)
+                .set(key + ".deletion-limit", from.deletionLimit(), Documents::deletionLimit)
+                .set(key + ".sweep-budget", from.sweepBudget(), Documents::sweepBudget);
         for (int i = 0; i < from.tables().size(); i++) {
-            watch(".tables[" + i + "]", from.tables().get(i));
+            watch(target, key + ".tables[" + i + "]", from.tables().get(i));
         }
-        int partitions = convert(".partitions", from.partitions(), StreamSpec.named(definition.name())::partitions)
+        StreamSpec named = StreamSpec.named(target.get().name());
+        int partitions = PropertyMapping.convert(key + ".partitions", from.partitions(), named::partitions)
                 .partitions();
-        HistoryPolicy history = convert(".history", from.history(), HistoryPolicy::parse);
-        definition = definition.stream(stream -> stream.partitions(partitions).history(history));
+        HistoryPolicy history = PropertyMapping.convert(key + ".history", from.history(), HistoryPolicy::parse);
+        Documents definition =
+                target.get().stream(stream -> stream.partitions(partitions).history(history));
         return from.installTriggers() ? definition.installTriggers() : definition;
     }
 
-    private void watch(String key, FanoutProperties.Table table) {
+    private static void watch(Target<Documents> target, String key, FanoutProperties.Table table) {
         String name = table.name();
         String lookup = table.lookup();
         if (name == null || table.key().isEmpty()) {
-            throw StartRefusedException.of(prefix + key + " is incomplete", "set its name and its key");
+            throw StartRefusedException.of("fanout." + key + " is incomplete", "set its name and its key");
         }
-        set(
-                key,
-                name,
-                (to, same) -> lookup == null ? to.table(name, table.key()) : to.table(name, table.key(), lookup));
-        set(
-                key + ".columns",
-                table.columns(),
-                (to, columns) -> columns.isEmpty() ? to : to.columns(name, array(columns)));
+        List<String> ids = table.key();
+        target.set(key, name, (to, _) -> lookup == null ? to.table(name, ids) : to.table(name, ids, lookup))
+                .set(key + ".columns", table.columns(), ifAny((to, columns) -> to.columns(name, columns)));
     }
 
-    private <V> void set(String key, @Nullable V value, BiFunction<Documents, V, Documents> setter) {
-        if (value != null) {
-            definition = convert(key, value, present -> setter.apply(definition, present));
-        }
-    }
-
-    private <V, R> R convert(String key, V value, Function<V, R> conversion) {
-        try {
-            return conversion.apply(value);
-        } catch (IllegalArgumentException rejected) {
-            throw new InvalidConfigurationPropertyValueException(prefix + key, value, rejected.getMessage());
-        }
-    }
-
-    private static String[] array(List<String> names) {
-        return names.toArray(String[]::new);
+    private static BiFunction<Documents, List<String>, Documents> ifAny(
+            BiFunction<Documents, String[], Documents> set) {
+        return (to, names) -> names.isEmpty() ? to : set.apply(to, names.toArray(String[]::new));
     }
 }

@@ -46,8 +46,6 @@ public final class DocumentRegistry implements FanoutCustomizer, SmartInitializi
 
     private static final Logger LOG = LoggerFactory.getLogger(DocumentRegistry.class);
     private static final String DEFAULT_SCHEMA = "fanout";
-    private static final boolean JPA_PRESENT =
-            ClassUtils.isPresent("jakarta.persistence.EntityManagerFactory", DocumentRegistry.class.getClassLoader());
 
     private final ConfigurableListableBeanFactory beans;
     private final FanoutProperties properties;
@@ -140,7 +138,7 @@ public final class DocumentRegistry implements FanoutCustomizer, SmartInitializi
 
     private void openAll() {
         Fanout<Connection> engine = engine();
-        if (JPA_PRESENT) {
+        if (isPresent("jakarta.persistence.EntityManagerFactory")) {
             Jpa.awaitSchema(beans);
         }
         if (!properties.appendOnly()) {

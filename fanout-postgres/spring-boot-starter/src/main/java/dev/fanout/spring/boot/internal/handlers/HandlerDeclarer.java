@@ -31,7 +31,6 @@ import dev.fanout.spring.boot.internal.handlers.handler.HandlerDefinition;
 import dev.fanout.spring.boot.internal.handlers.job.ConsumerDefinition;
 import dev.fanout.spring.boot.internal.handlers.projection.AuditDefinitions;
 import dev.fanout.spring.boot.internal.handlers.projection.ProjectionDefinition;
-import java.lang.reflect.Method;
 import java.sql.Connection;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -281,15 +280,11 @@ public final class HandlerDeclarer implements FanoutCustomizer {
     }
 
     /** Returns the stream that a subscriber names, or else the one that was inferred while the engine was built. */
-    public String streamOf(DeclaredBean bean, Method subscriber) {
-        HandlerRegistry.Subscriber named = HandlerRegistry.Subscriber.of(bean, subscriber);
-        String stream = streamsOfSubscribers.getOrDefault(keyOf(named), named.stream());
+    public String streamOf(HandlerRegistry.Subscriber subscriber) {
+        String stream = streamsOfSubscribers.getOrDefault(keyOf(subscriber), subscriber.stream());
         if (stream.isEmpty()) {
-            requireDeclared(bean);
-            throw bean.refused(
-                    subscriber,
-                    "the bean's declared type lacks this method",
-                    "declare its class as the return type of the @Bean method");
+            requireDeclared(subscriber.bean());
+            throw subscriber.bean().undeclared(subscriber.method());
         }
         return stream;
     }

@@ -52,13 +52,14 @@ public final class SubscriberMethod implements Subscriber {
     private volatile boolean stopped;
     private volatile CompletableFuture<Void> lastCall = CompletableFuture.completedFuture(null);
 
-    public SubscriberMethod(Fanout<?> fanout, DeclaredBean bean, Method method, String stream) {
+    public SubscriberMethod(Fanout<?> fanout, HandlerRegistry.Subscriber declared, String stream) {
+        this.bean = declared.bean();
+        Method method = declared.method();
         FanoutSubscriber annotation = annotationOf(method);
         if (!bean.factory().isSingleton(bean.name())) {
             throw bean.refused(method, "a subscription calls one object", "make the bean a singleton");
         }
         this.fanout = fanout;
-        this.bean = bean;
         this.instance = bean.instance();
         this.handler = InvocableMethod.subscriber(bean, bean.type(), method).invocableOn(bean, instance);
         List<Method> gapMethods = gapMethods(bean.type(), method);
@@ -223,6 +224,6 @@ public final class SubscriberMethod implements Subscriber {
 
     @Override
     public String toString() {
-        return bean + ", method " + DeclaredBean.signature(handler.method());
+        return bean.origin(handler.method());
     }
 }

@@ -131,6 +131,14 @@ public record DeclaredBean(
         return StartRefusedException.of(origin(method) + ": " + problem, remedy);
     }
 
+    /** Refuses a method that the bean's class has, but the type in its definition lacks. */
+    public StartRefusedException undeclared(Method method) {
+        return refused(
+                method,
+                "the bean's declared type lacks this method",
+                "declare its class as the return type of the @Bean method");
+    }
+
     /** Returns the words that name a method of this bean in a message. */
     public String origin(Method method) {
         return this + ", method " + signature(method);

@@ -261,6 +261,6 @@ public record FanoutHandlerMethod(
 
     @Override
     public String toString() {
-        return bean + ", method " + DeclaredBean.signature(handler.method());
+        return bean.origin(handler.method());
     }
 }

@@ -59,8 +59,7 @@ public final class UnreachableHandlers {
         if (event == null) {
             return;
         }
-        String start = bean + ", method " + DeclaredBean.signature(handler.method()) + " receives no published "
-                + payload.getSimpleName();
+        String start = bean.origin(handler.method()) + " receives no published " + payload.getSimpleName();
         if (!receives.test(event.type())) {
             // The subclasses of an annotated class may have types of their own.
             if (!Modifier.isAbstract(payload.getModifiers())

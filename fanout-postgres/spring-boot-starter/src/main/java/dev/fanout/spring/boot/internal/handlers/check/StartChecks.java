@@ -91,9 +91,7 @@ public record StartChecks(
         factory.getBean(FanoutProperties.class).streams().forEach((name, stream) -> {
             if (stream.entities().isEmpty()
                     && stream.including().isEmpty()
-                    && registry.subscribers()
-                            .noneMatch(one ->
-                                    declarer.streamOf(one.bean(), one.method()).equals(name))) {
+                    && registry.subscribers().map(declarer::streamOf).noneMatch(name::equals)) {
                 UnusedStreams.check(name, fanout.inspect(), factory.getBean(StatusWarnings.class));
             }
             declarer.plan()
@@ -122,11 +120,7 @@ public record StartChecks(
             boolean isNamed = registry.handlers().stream()
                     .anyMatch(handler -> handler.name().equals(reset.name()));
             throw isNamed
-                    ? reset.bean()
-                            .refused(
-                                    reset.method(),
-                                    "the bean's declared type lacks this method",
-                                    "declare its class as the return type of the @Bean method")
+                    ? reset.bean().undeclared(reset.method())
                     : reset.bean()
                             .refused(
                                     reset.method(),

@@ -7,6 +7,7 @@ import dev.fanout.spring.boot.FanoutHandler;
 import dev.fanout.spring.boot.FanoutProjection;
 import dev.fanout.spring.boot.FanoutScheduled;
 import dev.fanout.spring.boot.FanoutSubscriber;
+import dev.fanout.spring.boot.internal.PhasedLifecycle;
 import dev.fanout.spring.boot.internal.handlers.HandlerRegistry;
 import dev.fanout.spring.boot.internal.handlers.bean.DeclaredBean;
 import dev.fanout.spring.boot.internal.handlers.bean.EventRoutes;
@@ -24,7 +25,6 @@ import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.ApplicationContextAware;
 import org.springframework.context.ConfigurableApplicationContext;
-import org.springframework.context.SmartLifecycle;
 import org.springframework.context.annotation.Bean;
 import org.springframework.core.annotation.AnnotatedElementUtils;
 
@@ -33,7 +33,7 @@ import org.springframework.core.annotation.AnnotatedElementUtils;
  * return type of its {@code @Bean} method, and a built engine takes no further handler. The refusal fails the start before any
  * delivery, or the creation of a bean that is first needed later. Thread-safe.
  */
-public final class UndeclaredHandlers implements BeanPostProcessor, ApplicationContextAware, SmartLifecycle {
+public final class UndeclaredHandlers extends PhasedLifecycle implements BeanPostProcessor, ApplicationContextAware {
 
     private record Declared(
             List<DeclaredBean> children,
@@ -46,7 +46,9 @@ public final class UndeclaredHandlers implements BeanPostProcessor, ApplicationC
     private volatile @Nullable Declared declared;
 
     /** Creates the post-processor. */
-    public UndeclaredHandlers() {}
+    public UndeclaredHandlers() {
+        super(Integer.MIN_VALUE);
+    }
 
     @Override
     public void setApplicationContext(ApplicationContext context) {
@@ -79,29 +81,19 @@ public final class UndeclaredHandlers implements BeanPostProcessor, ApplicationC
         registry.projections().forEach(one -> found.children().add(one.bean()));
         registry.consumers().forEach(one -> found.children().add(one.bean()));
         registry.consumers().forEach(one -> found.jobs().addAll(one.jobs()));
-        registry.handlers()
-                .forEach(one -> one.methods().forEach(method -> found.handlers().add(method.bean())));
+        registry.namedMethods().forEach(method -> found.handlers().add(method.bean()));
         refreshed
                 .getBeanProvider(SubscriberBeans.class)
                 .ifUnique(one -> found.subscribers().addAll(one.beans()));
         registry.schedules().forEach(one -> found.handlers().add(one.bean()));
         declared = found;
+        running = true;
         created.forEach(bean -> check(bean, found));
     }
 
     /** Does nothing, because the checks continue after a restart. */
     @Override
     public void stop() {}
-
-    @Override
-    public boolean isRunning() {
-        return declared != null;
-    }
-
-    @Override
-    public int getPhase() {
-        return Integer.MIN_VALUE;
-    }
 
     private void check(DeclaredBean bean, Declared known) {
         check(bean, FanoutProjection.class, known.children());

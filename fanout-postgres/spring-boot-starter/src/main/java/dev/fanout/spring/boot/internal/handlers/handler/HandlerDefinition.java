@@ -22,6 +22,7 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.springframework.core.io.ResourceLoader;
@@ -59,29 +60,24 @@ public final class HandlerDefinition {
                                     "keep one @OnReset method");
                 })
                 .orElse(null);
-        Map<String, FanoutHandlerMethod> byType = new HashMap<>();
         for (FanoutHandlerMethod method : methods) {
-            if (method.transactional() != isTransactional()) {
-                throw conflict(
-                        method,
-                        methods.getFirst(),
-                        "only one of them is @Transactional, which must be on both or neither");
-            }
-            if ((method.fallback() != null) != hasFallback()) {
-                throw conflict(
-                        method,
-                        methods.getFirst(),
-                        "only one of them has a fallback, which must be on both or neither");
-            }
-            method.payloads().keySet().forEach(type -> byType.put(type, method));
+            checkSame(method, FanoutHandlerMethod::transactional, "is @Transactional");
+            checkSame(method, one -> one.fallback() != null, "has a fallback");
         }
         this.routes = routesOf(methods);
         this.tables = declaredTables();
         this.erasures = new BeanErasures(bean(), routes, name(), isReadModel(), !tables.isEmpty());
         this.serial = shared("concurrency", FanoutHandler::concurrency, "").isEmpty();
         this.projection = takesList()
-                ? new ListHandlerProjection(methods, byType, reset, tables, erasures, managers)
+                ? new ListHandlerProjection(methods, reset, tables, erasures, managers)
                 : new HandlerProjection(methods, reset, tables, erasures, managers);
+    }
+
+    private void checkSame(FanoutHandlerMethod method, Predicate<FanoutHandlerMethod> has, String trait) {
+        FanoutHandlerMethod first = methods.getFirst();
+        if (has.test(method) != has.test(first)) {
+            throw conflict(method, first, "only one of them " + trait + ", which must be on both or neither");
+        }
     }
 
     /** Routes each event type to its method, and refuses two methods for one type. */
@@ -167,7 +163,7 @@ public final class HandlerDefinition {
                 .joins(shared("joins", FanoutHandler::joins, ""))
                 .child()
                 .filter(routes.filter(""));
-        if (hasFallback()) {
+        if (methods.getFirst().fallback() != null) {
             child = isTransactional()
                     ? child.fallback((event, cause, tx) -> projection.fallBack(event, cause, tx))
                     : child.fallback((event, cause) -> projection.fallBack(event, cause, null));
@@ -181,10 +177,6 @@ public final class HandlerDefinition {
 
     private boolean takesList() {
         return methods.stream().anyMatch(FanoutHandlerMethod::takesList);
-    }
-
-    private boolean hasFallback() {
-        return methods.getFirst().fallback() != null;
     }
 
     /** Describes the handler with a declaration that {@link #child} has begun. */

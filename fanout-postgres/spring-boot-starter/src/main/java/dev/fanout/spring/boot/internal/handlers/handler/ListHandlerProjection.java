@@ -11,6 +11,7 @@ import dev.fanout.spring.boot.internal.handlers.bean.NamedReset;
 import java.io.Flushable;
 import java.sql.Connection;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -19,18 +20,17 @@ import org.jspecify.annotations.Nullable;
 /** Calls a handler with a method that takes a list. Overriding the batch methods changes how the engine calls, so no other handler may. */
 final class ListHandlerProjection extends HandlerProjection implements CallGrouping {
 
-    private final Map<String, FanoutHandlerMethod> byType;
+    private final Map<String, FanoutHandlerMethod> byType = new HashMap<>();
     private final int longest;
 
     ListHandlerProjection(
             List<FanoutHandlerMethod> methods,
-            Map<String, FanoutHandlerMethod> byType,
             @Nullable NamedReset reset,
             List<String> tables,
             BeanErasures erasures,
             ManagerCheck managers) {
         super(methods, reset, tables, erasures, managers);
-        this.byType = byType;
+        methods.forEach(method -> method.payloads().keySet().forEach(type -> byType.put(type, method)));
         this.longest =
                 methods.stream().mapToInt(FanoutHandlerMethod::maxBatch).max().orElseThrow();
     }

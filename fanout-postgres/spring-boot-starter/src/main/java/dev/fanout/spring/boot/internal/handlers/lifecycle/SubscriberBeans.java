@@ -9,8 +9,6 @@ import dev.fanout.spring.boot.internal.PhasedLifecycle;
 import dev.fanout.spring.boot.internal.handlers.HandlerDeclarer;
 import dev.fanout.spring.boot.internal.handlers.SubscriberMethod;
 import dev.fanout.spring.boot.internal.handlers.bean.DeclaredBean;
-import dev.fanout.spring.boot.internal.handlers.bean.EventRoutes;
-import java.lang.reflect.Method;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -46,12 +44,10 @@ public final class SubscriberBeans extends PhasedLifecycle implements SmartIniti
 
     @Override
     public synchronized void afterSingletonsInstantiated() {
-        for (DeclaredBean bean : DeclaredBean.all(context.getBeanFactory(), context.getEnvironment())) {
-            for (Method method : EventRoutes.annotated(bean, FanoutSubscriber.class)) {
-                String stream = context.getBean(HandlerDeclarer.class).streamOf(bean, method);
-                methods.add(new SubscriberMethod(fanout, bean, method, stream));
-            }
-        }
+        HandlerDeclarer declarer = context.getBean(HandlerDeclarer.class);
+        declarer.registry()
+                .subscribers()
+                .forEach(one -> methods.add(new SubscriberMethod(fanout, one, declarer.streamOf(one))));
     }
 
     public synchronized List<DeclaredBean> beans() {
