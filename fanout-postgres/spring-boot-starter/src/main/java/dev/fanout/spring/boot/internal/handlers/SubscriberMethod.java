@@ -44,7 +44,6 @@ public final class SubscriberMethod implements Subscriber {
     private final Object instance;
     private final InvocableMethod handler;
     private final InvocableMethod gapHandler;
-    private final @Nullable Type payload;
     private final Map<String, InvocableMethod> bySubclassType;
     private final String stream;
     private final Filter filter;
@@ -73,7 +72,7 @@ public final class SubscriberMethod implements Subscriber {
         }
         this.gapHandler =
                 InvocableMethod.onGap(bean, bean.type(), gapMethods.getFirst()).invocableOn(bean, instance);
-        this.payload = handler.payloadType();
+        Type payload = handler.payloadType();
         this.stream = stream;
         this.bySubclassType = subclasses(bean, handler, annotation);
         this.filter = filter(bean, handler, annotation);
@@ -208,7 +207,7 @@ public final class SubscriberMethod implements Subscriber {
     }
 
     private void deliver(Event event) throws Exception {
-        if (event.erased() && (payload != null || !handler.takes(event))) {
+        if (event.erased() && (handler.payloadType() != null || !handler.takes(event))) {
             gapHandler.gap(instance, Gap.ERASURE);
         } else {
             bySubclassType.getOrDefault(event.type(), handler).handle(instance, event, null);

@@ -17,9 +17,6 @@ public final class BackgroundQueries implements ObservationPredicate {
     /** All registries share the thread's current observation. The application's registry depends on this bean. */
     private final ObservationRegistry scopes = ObservationRegistry.create();
 
-    /** Creates the predicate. */
-    public BackgroundQueries() {}
-
     @Override
     public boolean test(@Nullable String name, Observation.Context context) {
         if (name == null || !name.startsWith("jdbc.") || !FanoutThread.isCurrent()) {

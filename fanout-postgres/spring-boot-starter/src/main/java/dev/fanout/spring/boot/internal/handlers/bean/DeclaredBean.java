@@ -115,10 +115,6 @@ public record DeclaredBean(
         }
     }
 
-    StartRefusedException refused(String problem) {
-        return new StartRefusedException(this + ": " + problem);
-    }
-
     public StartRefusedException refused(Method method, String problem) {
         return new StartRefusedException(origin(method) + ": " + problem);
     }

@@ -77,7 +77,7 @@ record EventClassChecks(
     /** Only a publication reads the properties that {@code id} and {@code tenant} name. So a reader's class may omit the tenant, and the id unless the application constructs it. */
     private void checkExpressions(Class<?> type) {
         try {
-            var _ = new EventMapping(type, new EventTenants(() -> factory), !isRead(type.getName()));
+            var _ = new EventMapping(type, new EventTenants(() -> factory), !read.contains(type.getName()));
         } catch (InvalidDataAccessApiUsageException invalid) {
             // The scan for constructor calls covers only the application's packages.
             if (!AutoConfigurationPackages.has(factory) || !isOnlyRead(type.getName())) {
@@ -135,10 +135,6 @@ record EventClassChecks(
 
     /** If the application creates such an event by reflection, its publication is refused instead of the start. */
     private boolean isOnlyRead(String eventClass) {
-        return isRead(eventClass) && !EventClasses.isConstructed(eventClass, factory, resources);
-    }
-
-    private boolean isRead(String eventClass) {
-        return read.contains(eventClass);
+        return read.contains(eventClass) && !EventClasses.isConstructed(eventClass, factory, resources);
     }
 }

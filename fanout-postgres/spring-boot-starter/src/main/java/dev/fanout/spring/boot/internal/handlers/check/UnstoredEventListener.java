@@ -28,9 +28,6 @@ public final class UnstoredEventListener implements ApplicationListener<PayloadA
 
     private final Set<Class<?>> checked = ConcurrentHashMap.newKeySet();
 
-    /** Creates the listener. */
-    public UnstoredEventListener() {}
-
     @Override
     public boolean supportsAsyncExecution() {
         return false; // the publisher must get the exception

@@ -17,7 +17,6 @@ import dev.fanout.spring.boot.internal.handlers.bean.FanoutHandlerMethod;
 import dev.fanout.spring.boot.internal.handlers.bean.InvocableMethod;
 import dev.fanout.spring.boot.internal.handlers.bean.ManagerCheck;
 import dev.fanout.spring.boot.internal.handlers.bean.NamedReset;
-import dev.fanout.spring.boot.internal.transaction.HandlerCaches;
 import dev.fanout.spring.boot.internal.transaction.JoiningAttributeSource;
 import dev.fanout.spring.boot.internal.transaction.SpringDeliveryInterceptor;
 import java.sql.Connection;
@@ -68,13 +67,9 @@ sealed class HandlerProjection
         this.erasures = erasures;
         this.managers = managers;
         this.tables = tables;
-        this.generations = tables.isEmpty() ? null : new HandlerTables(first().bean(), first().name(), this, caches());
-    }
-
-    private HandlerCaches caches() {
-        return new HandlerCaches(
-                first().bean().factory(),
-                methods.stream().map(method -> method.bean().name()).toList());
+        List<String> beans =
+                methods.stream().map(method -> method.bean().name()).toList();
+        this.generations = tables.isEmpty() ? null : new HandlerTables(first().bean(), first().name(), this, beans);
     }
 
     private FanoutHandlerMethod first() {

@@ -49,8 +49,8 @@ final class HandlerTables implements Generations<TransactionalProjection<Connect
     /** Kept, because the container returns no bean while it closes. */
     private volatile @Nullable TableCopies copies;
 
-    HandlerTables(DeclaredBean bean, String child, HandlerProjection handler, HandlerCaches caches) {
-        this.caches = caches;
+    HandlerTables(DeclaredBean bean, String child, HandlerProjection handler, List<String> beanNames) {
+        this.caches = new HandlerCaches(bean.factory(), beanNames);
         this.bean = bean;
         this.child = child;
         this.handler = handler;
