@@ -9,7 +9,6 @@ import dev.fanout.documents.internal.sql.Sql;
 import dev.fanout.jdbc.internal.QueryText;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.sql.Savepoint;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -151,17 +150,10 @@ public record KeyedQuery(String from, @Nullable String view, String text) {
 
     /** The copy fails if the role may read only the view, or if the query groups by the computed id. */
     private static boolean runs(String from, int width, CatalogReader catalog, Connection tx) throws SQLException {
-        Savepoint before = tx.setSavepoint();
-        try {
+        return Sql.attempt(tx, Failures::isTransient, false, _ -> {
             String ids = CatalogReader.aliases(width, "null::text as fanout_%s");
             catalog.tryQuery("(select d.* from (select " + ids + " offset 0) fanout_ids, lateral " + from + " d)", 0);
             return true;
-        } catch (SQLException e) {
-            if (Failures.isTransient(e)) {
-                throw e;
-            }
-            tx.rollback(before);
-            return false;
-        }
+        });
     }
 }

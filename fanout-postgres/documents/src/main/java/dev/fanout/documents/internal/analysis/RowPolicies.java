@@ -6,7 +6,6 @@ import dev.fanout.documents.internal.sql.Sql;
 import dev.fanout.jdbc.internal.QueryText;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.sql.Savepoint;
 import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -100,18 +99,11 @@ public record RowPolicies(Sql sql, Connection tx) {
 
     /** Returns false if the test's SQL fails. */
     private boolean holds(Test test) throws SQLException {
-        Savepoint before = tx.setSavepoint();
-        try {
+        return Sql.attempt(tx, Failures::isTransient, false, before -> {
             boolean holds = test.run();
             tx.releaseSavepoint(before);
             return holds;
-        } catch (SQLException e) {
-            if (Failures.isTransient(e)) {
-                throw e;
-            }
-            tx.rollback(before);
-            return false;
-        }
+        });
     }
 
     private interface Test {

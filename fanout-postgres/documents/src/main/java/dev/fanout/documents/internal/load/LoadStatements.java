@@ -137,11 +137,8 @@ record LoadStatements(DocumentQuery source, QueryShapes shapes, Sql sql, Connect
     }
 
     private double cost(Bound query) throws SQLException {
-        Matcher cost = COST.matcher(Sql.texts(
-                        tx,
-                        "explain (format json) " + query.text(),
-                        query.arguments().toArray())
-                .getFirst());
+        Matcher cost =
+                COST.matcher(Sql.explain(tx, query.text(), query.arguments().toArray()));
         return cost.find() ? Double.parseDouble(cost.group(1)) : Double.NaN;
     }
 

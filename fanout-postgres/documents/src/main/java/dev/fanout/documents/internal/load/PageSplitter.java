@@ -6,7 +6,6 @@ import dev.fanout.documents.internal.sql.Failures;
 import dev.fanout.documents.internal.sql.Sql;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.sql.Savepoint;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -157,18 +156,11 @@ record PageSplitter(Definition definition, LoadStatements statements, LoadHistor
     }
 
     private boolean isPossible(List<String> id) throws SQLException {
-        Savepoint before = tx.setSavepoint();
-        try {
+        return Sql.attempt(tx, Failures::isGeneral, false, before -> {
             LoadStatements.Bound cast = statements.cast(id);
             Sql.run(tx, cast.text(), cast.arguments().toArray());
             tx.releaseSavepoint(before);
             return true;
-        } catch (SQLException e) {
-            if (Failures.isGeneral(e)) {
-                throw e;
-            }
-            tx.rollback(before);
-            return false;
-        }
+        });
     }
 }

@@ -12,7 +12,6 @@ import dev.fanout.documents.internal.sql.Keys;
 import dev.fanout.documents.internal.sql.Sql;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.sql.Savepoint;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
@@ -24,10 +23,9 @@ record RootRows(OpenDefinition context, Connection tx) {
 
     /** Returns the ids that no root table has. Returns none if there is no such table, or the role cannot read one. */
     Set<String> deleted(List<Watch> watches, List<String> ids) throws SQLException {
-        Set<String> deleted = new HashSet<>(ids);
-        boolean hasRoot = false;
-        Savepoint before = tx.setSavepoint();
-        try {
+        return Sql.attempt(tx, Failures::isTransient, Set.of(), _ -> {
+            Set<String> deleted = new HashSet<>(ids);
+            boolean hasRoot = false;
             for (Watch watch : watches) {
                 Optional<String> query = watch.keyIsId() ? rootQuery(watch) : Optional.empty();
                 if (query.isPresent()) {
@@ -39,14 +37,8 @@ record RootRows(OpenDefinition context, Connection tx) {
                             .forEach(deleted::remove);
                 }
             }
-        } catch (SQLException e) {
-            if (Failures.isTransient(e)) {
-                throw e;
-            }
-            tx.rollback(before);
-            return Set.of();
-        }
-        return hasRoot ? deleted : Set.of();
+            return hasRoot ? deleted : Set.of();
+        });
     }
 
     private boolean mayHideRows(Relation table) throws SQLException {

@@ -60,7 +60,7 @@ public final class ScanCheck {
 
     public Optional<Status.Problem> run() throws SQLException {
         LoadStatements.Bound load = statements.perId(List.of());
-        String loadPlan = explain(load.text(), load.arguments());
+        String loadPlan = Sql.explain(tx, load.text(), load.arguments().toArray());
         Set<Long> byLoad = planned(loadPlan);
         if (byLoad.isEmpty()) {
             byLoad = measured();
@@ -69,7 +69,8 @@ public final class ScanCheck {
         if (plan.warnings().stream().noneMatch(warning -> warning.kind().equals("document_lookup"))) {
             for (Dependency dependency : plan.dependencies().values()) {
                 if (dependency.lookup() != null) {
-                    byLookups.addAll(planned(explain(dependency.lookup(), dependency.arguments(List.of()))));
+                    Object[] arguments = dependency.arguments(List.of()).toArray();
+                    byLookups.addAll(planned(Sql.explain(tx, dependency.lookup(), arguments)));
                 }
             }
         }
@@ -89,11 +90,6 @@ public final class ScanCheck {
         return causes.isEmpty()
                 ? Optional.empty()
                 : Optional.of(ProblemKind.DOCUMENT_SCAN.problem(definition.name, cause, remedy));
-    }
-
-    private String explain(String query, List<Object> arguments) throws SQLException {
-        return Sql.texts(tx, "explain (format json) " + query, arguments.toArray())
-                .getFirst();
     }
 
     private Set<Long> planned(String explained) throws SQLException {

@@ -16,7 +16,6 @@ import dev.fanout.documents.internal.sql.Sql;
 import dev.fanout.internal.bridge.PeriodicWork.Batch;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.sql.Savepoint;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -226,19 +225,12 @@ public final class ChangeResolver {
             return Optional.of(keys);
         }
         int limit = context.definition().pageSize;
-        Savepoint before = tx.setSavepoint();
-        try {
+        return Sql.attempt(tx, Failures::isGeneral, Optional.empty(), _ -> {
             List<String> ids = Sql.texts(
                     tx,
                     lookup + " limit " + (limit + 1),
                     dependency.arguments(keys).toArray());
             return ids.size() > limit ? Optional.empty() : Optional.of(new LinkedHashSet<>(ids));
-        } catch (SQLException e) {
-            if (Failures.isGeneral(e)) {
-                throw e;
-            }
-            tx.rollback(before);
-            return Optional.empty();
-        }
+        });
     }
 }

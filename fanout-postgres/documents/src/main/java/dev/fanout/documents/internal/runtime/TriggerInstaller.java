@@ -11,7 +11,6 @@ import dev.fanout.documents.internal.sql.Sql;
 import dev.fanout.postgres.SqlFailedException;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.sql.Savepoint;
 import java.util.Optional;
 
 /** Installs the triggers that a node needs. Never narrows a trigger, because nodes of another version may rely on it. */
@@ -62,16 +61,11 @@ record TriggerInstaller(OpenDefinition context) {
     /** The installed function works, so a busy definition postpones the replacement to the next start. */
     private void replaceWithoutRefresh(Connection tx, TriggerScript triggers) throws SQLException {
         String token = token(tx, triggers);
-        Savepoint before = tx.setSavepoint();
-        try {
+        Sql.attempt(tx, e -> !"55P03".equals(e.getSQLState()), false, _ -> {
             Sql.script(tx, context.sql().get("trigger/limit-lock-wait") + triggers.functionScript());
             context.sql().execute(tx, "trigger/replace-token", token, token(tx, triggers), context.name());
-        } catch (SQLException e) {
-            if (!"55P03".equals(e.getSQLState())) {
-                throw e;
-            }
-            tx.rollback(before);
-        }
+            return true;
+        });
     }
 
     private String token(Connection tx, TriggerScript triggers) throws SQLException {

@@ -11,10 +11,12 @@ import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.sql.Savepoint;
 import java.sql.Statement;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -25,6 +27,12 @@ public final class Sql {
     private static final Pattern PLACEHOLDER = Pattern.compile("\\$\\{(\\w+)}");
 
     private static final Pattern INCLUDE = Pattern.compile("\\$\\{include:([a-z/-]+)}");
+
+    /** Work that follows a savepoint, and may release it. */
+    @FunctionalInterface
+    public interface Attempt<R> {
+        R run(Savepoint before) throws SQLException;
+    }
 
     private final String schema;
     private final Map<String, NamedSql> statements = new ConcurrentHashMap<>();
@@ -133,6 +141,26 @@ public final class Sql {
     public static void script(Connection tx, String sql) throws SQLException {
         try (Statement statement = tx.createStatement()) {
             statement.execute(sql);
+        }
+    }
+
+    /** Returns a query's plan as JSON. */
+    public static String explain(Connection tx, String sql, @Nullable Object... parameters) throws SQLException {
+        return texts(tx, "explain (format json) " + sql, parameters).getFirst();
+    }
+
+    /** Runs work after a savepoint. Rethrows a fatal failure. After any other, rolls back and returns the fallback. */
+    public static <R> R attempt(Connection tx, Predicate<SQLException> fatal, R fallback, Attempt<R> work)
+            throws SQLException {
+        Savepoint before = tx.setSavepoint();
+        try {
+            return work.run(before);
+        } catch (SQLException e) {
+            if (fatal.test(e)) {
+                throw e;
+            }
+            tx.rollback(before);
+            return fallback;
         }
     }
 
