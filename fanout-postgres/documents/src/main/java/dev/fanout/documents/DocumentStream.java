@@ -289,7 +289,7 @@ public final class DocumentStream {
 
     private void request(@Nullable List<String> ids, boolean force) {
         context.call(tx -> {
-            new RefreshQueue(context, tx).request(ids, null, force);
+            new RefreshQueue(context, tx).request(ids, force);
             return true;
         });
     }

@@ -3,7 +3,6 @@ package dev.fanout.documents.internal.analysis;
 
 import dev.fanout.FanoutException;
 import dev.fanout.documents.internal.capture.InstalledTrigger;
-import dev.fanout.documents.internal.capture.TableColumns;
 import dev.fanout.documents.internal.capture.TriggerScript;
 import dev.fanout.documents.internal.derive.QueryTree;
 import dev.fanout.documents.internal.sql.Column;
@@ -90,10 +89,6 @@ public record CatalogReader(Sql sql, Connection tx) {
                 "read-columns",
                 row -> new Column(row.getString(1), row.getString(2), row.getString(3)),
                 relation.oid());
-    }
-
-    TableColumns triggerColumns(Relation table) throws SQLException {
-        return TableColumns.read(sql, tx, table.oid(), columns(table));
     }
 
     /** Finds a column by its exact name, or else by its name in SQL syntax. */
@@ -201,8 +196,7 @@ public record CatalogReader(Sql sql, Connection tx) {
     public List<String> scans(String query, int parameters) throws SQLException {
         Savepoint before = tx.setSavepoint();
         Sql.script(tx, sql.get("prefer-indexes"));
-        String plan = Sql.texts(tx, "explain (format json) " + uncached(query), emptyArrays(parameters))
-                .getFirst();
+        String plan = Sql.explain(tx, uncached(query), emptyArrays(parameters));
         tx.rollback(before);
         List<String> tables = new ArrayList<>(sql.column(tx, "find-scans", plan));
         if (!tables.isEmpty()) {
@@ -226,10 +220,6 @@ public record CatalogReader(Sql sql, Connection tx) {
     List<CatalogScope.Address> usedObjects(Relation view) throws SQLException {
         return sql.rows(
                 tx, "read-used-objects", row -> new CatalogScope.Address(row.getLong(1), row.getLong(2)), view.oid());
-    }
-
-    CatalogScope.Snapshot snapshot(CatalogScope scope) throws SQLException {
-        return scope.read(sql, tx);
     }
 
     /**

@@ -8,6 +8,7 @@ import dev.fanout.StartRefusedException;
 import dev.fanout.Status;
 import dev.fanout.documents.internal.analysis.CatalogReader.Read;
 import dev.fanout.documents.internal.analysis.CatalogReader.Relation;
+import dev.fanout.documents.internal.capture.TableColumns;
 import dev.fanout.documents.internal.capture.TriggerScript;
 import dev.fanout.documents.internal.definition.Definition;
 import dev.fanout.documents.internal.derive.Derivation;
@@ -129,7 +130,7 @@ public final class DefinitionAnalyzer {
         List<TriggerScript> triggers = triggers(reads, watches);
         CatalogScope scope = new ScopeCollector(definition, catalog)
                 .collect(reads, catalog.usedObjects(view), triggers, isOpaque(reads));
-        CatalogScope.Snapshot snapshot = catalog.snapshot(scope);
+        CatalogScope.Snapshot snapshot = scope.read(sql, tx);
         // No lock keeps a function from being replaced meanwhile. The snapshot would then hide that the plan is
         // outdated.
         if (!reads.stream().allMatch(Read::isRelation) && !queryReads.equals(reads(view))) {
@@ -481,7 +482,7 @@ public final class DefinitionAnalyzer {
                 keys,
                 supplementary,
                 columns,
-                catalog.triggerColumns(table),
+                TableColumns.read(sql, tx, table.oid(), catalog.columns(table)),
                 List.of());
     }
 

@@ -105,7 +105,7 @@ public final class DeclaredAuditSource implements AuditSource {
                 context.fanout().append(tx, tombstones);
                 context.access().markDeleting(tx);
             }
-            new RefreshQueue(context, tx).request(ids, null, true);
+            new RefreshQueue(context, tx).request(ids, true);
             return true;
         });
     }

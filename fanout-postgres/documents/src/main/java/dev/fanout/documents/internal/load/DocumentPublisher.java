@@ -39,8 +39,6 @@ public final class DocumentPublisher {
     private final DirectAppends<Connection> engine;
     private final Sql sql;
     private final Connection tx;
-    private final LoadStatements statements;
-    private final PageSplitter splitter;
     private final DocumentReader reader;
     private final LoadHistory history;
     private final boolean force;
@@ -66,8 +64,6 @@ public final class DocumentPublisher {
         this.engine = context.engine();
         this.sql = context.sql();
         this.tx = tx;
-        this.statements = new LoadStatements(plan.source(), history.shapes(), sql, tx);
-        this.splitter = new PageSplitter(context.definition(), statements, history, sql, tx);
         this.reader = new DocumentReader(context, plan, history, tx);
         this.history = history;
         this.force = force;
@@ -86,10 +82,10 @@ public final class DocumentPublisher {
     /** Returns the ids that got an event or a tombstone. */
     public List<String> publish(Collection<String> ids) throws Exception {
         appended.clear();
-        unfinished.addAll(splitter.run(ids, new PageSplitter.Work() {
+        unfinished.addAll(reader.splitter.run(ids, new PageSplitter.Work() {
             @Override
             public void load(List<String> requested) throws Exception {
-                List<String> batch = statements.withLocalSpellings(requested);
+                List<String> batch = reader.statements.withLocalSpellings(requested);
                 if (context.definition().loader == null) {
                     publishQuery(batch);
                 } else {
@@ -118,7 +114,7 @@ public final class DocumentPublisher {
     }
 
     private void publishQuery(List<String> ids) throws SQLException {
-        LoadStatements.Bound load = statements.load(ids);
+        LoadStatements.Bound load = reader.statements.load(ids);
         int limit = engine.settings().payloadBytes();
         NamedSql publish = sql.named("publish-documents")
                 .fill("load", load.text(), load.arguments().size());

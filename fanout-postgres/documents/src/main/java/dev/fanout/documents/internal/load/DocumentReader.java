@@ -26,8 +26,8 @@ public final class DocumentReader {
 
     private final Definition definition;
     private final LoadHistory history;
-    private final LoadStatements statements;
-    private final PageSplitter splitter;
+    final LoadStatements statements;
+    final PageSplitter splitter;
     private final Supplier<Codec> codec;
     private final Sql sql;
     private final Connection tx;

@@ -37,7 +37,7 @@ public record RefreshQueue(OpenDefinition context, Connection tx) {
 
     /** Defers a change that affects many documents, or with null keys all of them. */
     public void change(Dependency dependency, @Nullable Collection<String> keys) throws SQLException {
-        insert("change", keys, dependency.lookup() == null ? null : dependency.name(), null, false, true);
+        insert("change", keys, dependency.lookup() == null ? null : dependency.name(), false, true);
     }
 
     /** Requests a complete refresh within the deletion limit, for a change that can affect any document. */
@@ -48,21 +48,15 @@ public record RefreshQueue(OpenDefinition context, Connection tx) {
 
     /** Requests a complete refresh because changes were lost. */
     public void missed() throws SQLException {
-        insert("missed", null, null, null, false, false);
+        insert("missed", null, null, false, false);
     }
 
-    public void request(@Nullable Collection<String> ids, @Nullable String condition, boolean force)
-            throws SQLException {
-        insert("request", ids, null, condition, force, ids != null);
+    public void request(@Nullable Collection<String> ids, boolean force) throws SQLException {
+        insert("request", ids, null, force, ids != null);
     }
 
     private void insert(
-            String reason,
-            @Nullable Collection<String> keys,
-            @Nullable String lookup,
-            @Nullable String condition,
-            boolean force,
-            boolean confirmed)
+            String reason, @Nullable Collection<String> keys, @Nullable String lookup, boolean force, boolean confirmed)
             throws SQLException {
         context.sql()
                 .call(tx, "insert-job")
@@ -70,7 +64,7 @@ public record RefreshQueue(OpenDefinition context, Connection tx) {
                 .set("reason", reason)
                 .set("keys", keys)
                 .set("lookup", lookup)
-                .set("condition", condition)
+                .set("condition", null)
                 .set("force", force)
                 .set("confirmed", confirmed)
                 .run();
