@@ -23,42 +23,34 @@ import java.util.function.Supplier;
  * <p>A delete records its version here and then reads the document. A write creates the document and then reads this
  * index. If the two overlap, at least one sees the other and deletes the document.
  */
-final class Deletions {
-
-    private final RestApi api;
-    private final String index;
-    private final String writeAlias;
-    private final Supplier<JsonObject> records;
-
-    Deletions(RestApi api, String name, Supplier<JsonObject> records) {
-        this.records = records;
-        this.api = api;
-        this.index = "fanout." + name + ".deleted";
-        this.writeAlias = index + ".write";
-    }
+record Deletions(RestApi api, String name, Supplier<JsonObject> records) {
 
     String index() {
-        return index;
+        return "fanout." + name + ".deleted";
+    }
+
+    private String writeAlias() {
+        return index() + ".write";
     }
 
     void ensureIndex() throws InterruptedException {
-        if (!api.send("GET", "/" + index, null).isOk()) {
-            create().require("create the index " + index);
+        if (!api.send("GET", "/" + index(), null).isOk()) {
+            create().require("create the index " + index());
         }
     }
 
     /** The server checks permissions and cluster blocks even if the index exists. */
     Reply create() throws InterruptedException {
         return api.createIndex(
-                index,
+                index(),
                 IndexDefinition.parse("index", """
                 {"settings": {"number_of_shards": 1, "gc_deletes": "-1", "translog.durability": "request"},
-                 "aliases": {"%s": {}}, "mappings": {"_meta": %s}}""".formatted(writeAlias, records.get())),
+                 "aliases": {"%s": {}}, "mappings": {"_meta": %s}}""".formatted(writeAlias(), records.get())),
                 JsonValue.EMPTY_JSON_OBJECT);
     }
 
     void clear() throws InterruptedException {
-        api.send("DELETE", "/" + index, null).require("delete the index " + index);
+        api.send("DELETE", "/" + index(), null).require("delete the index " + index());
         ensureIndex();
     }
 
@@ -86,7 +78,7 @@ final class Deletions {
         }
         JsonArrayBuilder ids = JSON.createArrayBuilder();
         entities.forEach(entity -> ids.add(DocumentEncoder.id(entity)));
-        List<JsonObject> entries = api.multiGet(index, Map.of(), objectOf("ids", ids.build()), false);
+        List<JsonObject> entries = api.multiGet(index(), Map.of(), objectOf("ids", ids.build()), false);
         Map<EntityRef, Long> versions = new HashMap<>();
         for (int i = 0; i < entities.size(); i++) {
             JsonObject entry = entries.get(i);
@@ -104,7 +96,7 @@ final class Deletions {
 
     private void send(String lines) throws InterruptedException {
         if (!lines.isEmpty()) {
-            api.requireItems(api.startBulk(writeAlias, true, lines.getBytes(UTF_8)), "write to " + index);
+            api.requireItems(api.startBulk(writeAlias(), true, lines.getBytes(UTF_8)), "write to " + index());
         }
     }
 }

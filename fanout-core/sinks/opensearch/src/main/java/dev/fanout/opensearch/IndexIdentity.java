@@ -8,10 +8,8 @@ import static dev.fanout.opensearch.RestApi.objectOf;
 
 import dev.fanout.EntityRef;
 import dev.fanout.opensearch.RestApi.Reply;
-import jakarta.json.JsonArray;
 import jakarta.json.JsonObject;
 import jakarta.json.JsonObjectBuilder;
-import jakarta.json.JsonString;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -30,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  * <p>With custom keys, the sample names entities instead of ids, so a changed id or routing function also changes the id.
  * For an existing index, the sample is in the mapping of the {@link Deletions}.
  */
-final class IndexIdentity {
+record IndexIdentity(Indexes indexes, int generation) {
 
     static final String MISSING = "missing";
     static final int SAMPLE_SIZE = 8;
@@ -38,24 +36,8 @@ final class IndexIdentity {
     /** With fewer documents in the sample, their absence counts only if searches find nothing else. */
     private static final int SUFFICIENT_SAMPLE = 4;
 
-    private final RestApi api;
-    private final String index;
-
-    private final String metaIndex;
-    private final int generation;
-    private final DocumentKeys keys;
-    private final StoredDocuments documents;
-    private final DocumentListing listing;
-
-    IndexIdentity(Indexes indexes, int generation) {
-        this.api = indexes.api;
-        this.index = indexes.index(generation);
-        Deletions deletions = indexes.deletions();
-        this.metaIndex = deletions == null ? index : deletions.index();
-        this.generation = generation;
-        this.keys = indexes.keys;
-        this.documents = indexes.documents();
-        this.listing = indexes.listing();
+    private String index() {
+        return indexes.index(generation);
     }
 
     /** Returns the text that stands for an entity or a stray in the sample. Tenants and types have no line break. */
@@ -63,19 +45,20 @@ final class IndexIdentity {
         if (DocumentListing.isStray(entity)) {
             return entity.id();
         }
-        return keys.isCustom()
+        return indexes.keys.isCustom()
                 ? entity.tenant() + "\n" + entity.type() + "\n" + entity.id()
                 : DocumentEncoder.id(entity);
     }
 
     /** Returns the id, or {@link #MISSING}. */
     String read() throws InterruptedException {
-        Reply reply = api.send("GET", "/" + index, null);
+        Reply reply = indexes.api.send("GET", "/" + index(), null);
         if (reply.isIndexMissing()) {
             return MISSING;
         }
-        JsonObject description = Indexes.description(reply, index);
-        JsonObject holder = metaIndex.equals(index) ? description : api.describe(metaIndex);
+        JsonObject description = Indexes.description(reply, index());
+        String metaIndex = indexes.metaIndex(generation);
+        JsonObject holder = metaIndex.equals(index()) ? description : indexes.api.describe(metaIndex);
         JsonObject settings = object(description, "settings", "index");
         JsonObject meta = object(holder, "mappings", "_meta");
         return uuid(description) + ":"
@@ -115,33 +98,31 @@ final class IndexIdentity {
         }
 
         List<String> sample() {
-            return object(all, METADATA).get("sample") instanceof JsonArray ids
-                    ? ids.getValuesAs(JsonString::getString)
-                    : List.of();
+            return new IndexMeta(object(all, METADATA)).list("sample");
         }
     }
 
     /** Returns how often the index was emptied, and replaces sampled documents that have become tombstones. */
     private int checkSample(Meta meta) throws InterruptedException {
         List<String> live = new ArrayList<>();
-        int missing = keys.isCustom() ? findEntities(meta.sample(), live) : findIds(meta.sample(), live);
+        int missing = indexes.keys.isCustom() ? findEntities(meta.sample(), live) : findIds(meta.sample(), live);
         if (live.size() >= SUFFICIENT_SAMPLE) {
             return meta.timesEmptied();
         }
         boolean lost = live.isEmpty() && missing > 0;
         if (lost) {
-            api.send("POST", "/" + index + "/_refresh", null).require("refresh " + index);
+            indexes.refresh(generation);
         }
         List<String> sample = Stream.concat(live.stream(), searchLive().stream())
                 .distinct()
                 .limit(SAMPLE_SIZE)
                 .toList();
         if (lost && (sample.isEmpty() || missing >= SUFFICIENT_SAMPLE)) {
-            store(meta, meta.timesEmptied() + 1, sample).require("update the mapping of " + index);
+            store(meta, meta.timesEmptied() + 1, sample).require("update the mapping of " + index());
             return meta.timesEmptied() + 1;
         }
         if (!Set.copyOf(sample).equals(Set.copyOf(meta.sample()))) {
-            store(meta, meta.timesEmptied(), sample).require("update the mapping of " + index);
+            store(meta, meta.timesEmptied(), sample).require("update the mapping of " + index());
         }
         return meta.timesEmptied();
     }
@@ -167,13 +148,13 @@ final class IndexIdentity {
                 .map(parts -> new EntityRef(parts[0], parts[1], parts[2]))
                 .toList();
         Map<EntityRef, StoredDocument> stored =
-                entities.isEmpty() ? Map.of() : documents.get(generation, entities, false);
+                entities.isEmpty() ? Map.of() : indexes.documents().get(generation, entities, false);
         // Second, because a delete records its version before it removes the document.
-        Map<EntityRef, Long> deleted = documents.deleted(entities);
+        Map<EntityRef, Long> deleted = indexes.documents().deleted(entities);
         int missing = sample.size() - entities.size();
         for (EntityRef entity : entities) {
             StoredDocument document = stored.get(entity);
-            if (document == null || !keys.isAt(entity, document.response()) || document.metadata() == null) {
+            if (document == null || !indexes.keys.isAt(entity, document.response()) || document.metadata() == null) {
                 missing += deleted.containsKey(entity) ? 0 : 1;
             } else if (!document.isTombstone()) {
                 live.add(sampleId(entity));
@@ -187,12 +168,12 @@ final class IndexIdentity {
             return List.of();
         }
         JsonObject request = objectOf("ids", JSON.createArrayBuilder(ids).build());
-        return api.multiGet(index, Map.of("_source", METADATA), request, false);
+        return indexes.api.multiGet(index(), Map.of("_source", METADATA), request, false);
     }
 
     private List<String> searchLive() throws InterruptedException {
-        if (keys.isCustom()) {
-            return listing.someLive(generation, SAMPLE_SIZE).stream()
+        if (indexes.keys.isCustom()) {
+            return indexes.listing().someLive(generation, SAMPLE_SIZE).stream()
                     .map(this::sampleId)
                     .toList();
         }
@@ -202,7 +183,7 @@ final class IndexIdentity {
                 .add("_source", false)
                 .add("track_total_hits", false)
                 .build();
-        return api.hits(index, search).stream()
+        return indexes.api.hits(index(), search).stream()
                 .filter(hit -> !hit.containsKey("_routing"))
                 .map(hit -> hit.getString("_id"))
                 .toList();
@@ -210,7 +191,8 @@ final class IndexIdentity {
 
     /** Returns null if the mapping cannot be read. That must not fail a write, and {@link #read} reports it. */
     private @Nullable Meta meta() throws InterruptedException {
-        Reply reply = api.send("GET", "/" + metaIndex, null);
+        String metaIndex = indexes.metaIndex(generation);
+        Reply reply = indexes.api.send("GET", "/" + metaIndex, null);
         return reply.isOk() ? new Meta(object(reply.body(), metaIndex, "mappings", "_meta")) : null;
     }
 
@@ -220,6 +202,6 @@ final class IndexIdentity {
         JsonObject mapping = JSON.createObjectBuilder()
                 .add("_meta", JSON.createObjectBuilder(meta.all()).add(METADATA, own))
                 .build();
-        return api.send("PUT", "/" + metaIndex + "/_mapping", mapping);
+        return indexes.api.send("PUT", "/" + indexes.metaIndex(generation) + "/_mapping", mapping);
     }
 }

@@ -201,8 +201,7 @@ final class IndexOwnership extends ManagedStore {
     }
 
     private String holder() {
-        Deletions deletions = indexes.deletions();
-        return deletions == null ? indexes.index(Math.max(0, active)) : deletions.index();
+        return indexes.metaIndex(Math.max(0, active));
     }
 
     private boolean isEmpty(int generation) throws InterruptedException {

@@ -100,6 +100,12 @@ sealed class Indexes permits ExistingIndex {
         return null;
     }
 
+    /** Returns the index whose mapping holds the sink's records for a generation. */
+    String metaIndex(int generation) {
+        Deletions deletions = deletions();
+        return deletions == null ? index(generation) : deletions.index();
+    }
+
     RestApi.Call startBulk(int generation, byte[] lines) {
         return api.startBulk(writeAlias(generation), true, lines);
     }
@@ -137,16 +143,16 @@ sealed class Indexes permits ExistingIndex {
 
     /** Refuses a mapping that a template has made unusable, and adds the stamp to one of an earlier release. */
     private void prepareMapping(int generation) throws InterruptedException {
-        String index = index(generation);
-        Reply reply = api.send("GET", "/" + index, null);
+        JsonObject description = describeIfAllowed(generation);
         // Writes report these faults too, so a client that may not read the mapping keeps working.
-        if (reply.status() == 403 || !(description(reply, index).get("mappings") instanceof JsonObject mapping)) {
+        if (!(description.get("mappings") instanceof JsonObject mapping)) {
             return;
         }
-        Optional<String> problem = IndexDefinition.unsupportedIndex(description(reply, index), keys);
+        Optional<String> problem = IndexDefinition.unsupportedIndex(description, keys);
         if (problem.isPresent()) {
             throw new OutageException(
-                    "the mapping of " + index + " " + problem.get() + " in the index template, and rebuild the child",
+                    "the mapping of " + index(generation) + " " + problem.get()
+                            + " in the index template, and rebuild the child",
                     null);
         }
         if (!object(mapping, "properties", DocumentEncoder.METADATA, "properties")
