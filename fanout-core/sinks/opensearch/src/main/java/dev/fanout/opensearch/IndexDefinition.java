@@ -171,9 +171,7 @@ final class IndexDefinition {
             return Optional.of(
                     "omits 'fanout' from _source, so the sink cannot tell whose a document is: keep that field in \"_source\"");
         }
-        if (!keys.isRouted()
-                && mapping.get("_routing") instanceof JsonObject routing
-                && is(routing.get("required"), true)) {
+        if (!keys.isRouted() && is(RestApi.object(mapping, "_routing").get("required"), true)) {
             return Optional.of(
                     "requires routing, which the sink does not set: set routing(..), or remove \"_routing\"");
         }

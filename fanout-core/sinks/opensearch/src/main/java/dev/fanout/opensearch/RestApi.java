@@ -86,9 +86,7 @@ final class RestApi {
 
         /** Returns the reason of the error's direct cause, which may also quote a document. */
         String causeReason() {
-            return body.get("error") instanceof JsonObject error && error.get("caused_by") instanceof JsonObject cause
-                    ? cause.getString("reason", "")
-                    : "";
+            return object(body, "error", "caused_by").getString("reason", "");
         }
 
         boolean isIndexMissing() {
@@ -124,7 +122,7 @@ final class RestApi {
         }
 
         private String error(String field) {
-            return body.get("error") instanceof JsonObject error ? error.getString(field, "") : "";
+            return object(body, "error").getString(field, "");
         }
     }
 

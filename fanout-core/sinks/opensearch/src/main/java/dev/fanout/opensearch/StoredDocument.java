@@ -3,6 +3,7 @@ package dev.fanout.opensearch;
 
 import static dev.fanout.opensearch.DocumentEncoder.METADATA;
 import static dev.fanout.opensearch.RestApi.JSON;
+import static dev.fanout.opensearch.RestApi.object;
 
 import jakarta.json.JsonArray;
 import jakarta.json.JsonObject;
@@ -27,9 +28,7 @@ record StoredDocument(JsonObject response) {
     /** Returns null if an earlier release or another writer wrote the whole document. */
     @Nullable
     Stamp stamp() {
-        if (response.get("fields") instanceof JsonObject fields
-                && fields.get(Stamp.PATH) instanceof JsonArray values
-                && values.size() == 1) {
+        if (object(response, "fields").get(Stamp.PATH) instanceof JsonArray values && values.size() == 1) {
             return Stamp.parse(values.getFirst());
         }
         JsonObject metadata = metadata();
@@ -97,9 +96,7 @@ record StoredDocument(JsonObject response) {
 
     @Nullable
     JsonObject metadata() {
-        return response.get("_source") instanceof JsonObject source && source.get(METADATA) instanceof JsonObject own
-                ? own
-                : null;
+        return object(response, "_source").get(METADATA) instanceof JsonObject own ? own : null;
     }
 
     private long number(String field) {
