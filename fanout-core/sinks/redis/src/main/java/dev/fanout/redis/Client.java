@@ -51,10 +51,6 @@ final class Client {
         this.provider = provider(jedis);
     }
 
-    boolean isCluster() {
-        return provider instanceof ClusterConnectionProvider;
-    }
-
     @Nullable
     ClusterConnectionProvider cluster() {
         return provider instanceof ClusterConnectionProvider cluster ? cluster : null;
@@ -157,7 +153,7 @@ final class Client {
 
     /** Passes the keys of matching hashes on all nodes to the consumer, page by page. A key may occur repeatedly. */
     void scanHashes(String pattern, PageConsumer consumer) throws InterruptedException {
-        if (!isCluster()) {
+        if (cluster() == null) {
             // scanIteration never returns its connection to a provider that does not expose its pools.
             ScanParams params = new ScanParams().match(pattern).count(SCAN_COUNT);
             ScanResult<String> page = null;

@@ -82,7 +82,6 @@ public final class RedisSink implements Projection, Inventory, AuditedStore {
     private static final String VALUE = "value";
     private static final int LIST_WINDOW = 250_000;
 
-    private final UnifiedJedis jedis;
     private final Client client;
     private final KeyLayout layout;
     private final BatchWriter writer;
@@ -96,8 +95,7 @@ public final class RedisSink implements Projection, Inventory, AuditedStore {
     private final AuditedEntries audited;
 
     private RedisSink(Builder builder) {
-        this.jedis = builder.jedis;
-        this.client = new Client(jedis);
+        this.client = new Client(builder.jedis);
         this.layout = new KeyLayout(builder.name);
         this.markers = new StoreMarkers(client, layout);
         this.owners = new KeyOwners(client, markers, builder.name, builder.isShared);
@@ -148,7 +146,7 @@ public final class RedisSink implements Projection, Inventory, AuditedStore {
      * @throws redis.clients.jedis.exceptions.JedisException if the server cannot be read
      */
     public Optional<String> get(EntityRef entity) {
-        return Optional.ofNullable(isPlain ? jedis.get(key(entity)) : jedis.hget(key(entity), VALUE));
+        return Optional.ofNullable(isPlain ? client.jedis.get(key(entity)) : client.jedis.hget(key(entity), VALUE));
     }
 
     /**
@@ -189,7 +187,7 @@ public final class RedisSink implements Projection, Inventory, AuditedStore {
         client.pipelineOrRepeat(
                 markers.keys(),
                 (pipeline, key) -> pipeline.unlink(key),
-                key -> client.onMaster(() -> jedis.unlink(key)));
+                key -> client.onMaster(() -> client.jedis.unlink(key)));
         client.scanHashes(layout.pattern(), page -> {
             // Both forms, because the sink may have had other options before.
             hashes.removeWritten(page).stream()
@@ -306,7 +304,7 @@ public final class RedisSink implements Projection, Inventory, AuditedStore {
 
     private @Nullable String readVersion(EntityRef entity) {
         try {
-            return jedis.hget(key(entity), VERSION);
+            return client.jedis.hget(key(entity), VERSION);
         } catch (JedisDataException failure) {
             if (Client.isWrongType(failure)) {
                 return null;

@@ -62,7 +62,7 @@ final class StoreMarkers {
 
     StoreMarkers(Client client, KeyLayout layout) {
         this.client = client;
-        String[] found = new String[client.isCluster() ? CLUSTER_MARKERS : 1];
+        String[] found = new String[client.cluster() == null ? 1 : CLUSTER_MARKERS];
         for (int number = 0, missing = found.length; missing > 0; number++) {
             String key = layout.marker(number);
             int range = range(bytes(key), found.length);
