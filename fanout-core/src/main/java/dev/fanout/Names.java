@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout;
 
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** Validates names and other text that fanout stores. */
@@ -8,11 +9,13 @@ final class Names {
 
     static final int MAX_NAME = 127;
 
+    private static final Pattern NAME = Pattern.compile("[a-zA-Z0-9][a-zA-Z0-9._:-]*");
+
     private Names() {}
 
     /** Checks the name of a stream, child, filter or node. These are parts of lease names and notifications. */
     static String check(String what, @Nullable String name) {
-        if (name == null || !valid(name)) {
+        if (name == null || name.length() > MAX_NAME || !NAME.matcher(name).matches()) {
             throw new IllegalArgumentException("invalid " + what + " " + Texts.quoted(name)
                     + ": use 1 to 127 letters, digits, '.', '_', ':' or '-', and start with a letter or a digit"
                     + (what.equals("filter")
@@ -34,24 +37,6 @@ final class Names {
         return name;
     }
 
-    private static boolean valid(String name) {
-        int length = name.length();
-        if (length == 0 || length > MAX_NAME || !letterOrDigit(name.charAt(0))) {
-            return false;
-        }
-        for (int i = 1; i < length; i++) {
-            char c = name.charAt(i);
-            if (!letterOrDigit(c) && c != '.' && c != '_' && c != ':' && c != '-') {
-                return false;
-            }
-        }
-        return true;
-    }
-
-    private static boolean letterOrDigit(char c) {
-        return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9');
-    }
-
     static String checkText(String what, @Nullable String text, int max) {
         return checkText(what, text, 1, max);
     }
@@ -70,21 +55,6 @@ final class Names {
 
     /** Whether PostgreSQL can hold the text: no NUL, and every surrogate in its pair. */
     static boolean storable(String text) {
-        for (int i = 0; i < text.length(); i++) {
-            char c = text.charAt(i);
-            if (c == 0) {
-                return false;
-            }
-            if (Character.isSurrogate(c)) {
-                boolean pair = Character.isHighSurrogate(c)
-                        && i + 1 < text.length()
-                        && Character.isLowSurrogate(text.charAt(i + 1));
-                if (!pair) {
-                    return false;
-                }
-                i++;
-            }
-        }
-        return true;
+        return Texts.allMatch(text, point -> point != 0 && Character.getType(point) != Character.SURROGATE);
     }
 }

@@ -1,13 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout;
 
+import java.util.regex.Pattern;
+
 /** Validates and parses event revisions. */
 final class Revisions {
 
     static final String RULE = "use a whole number from 1 to 999999999";
 
     private static final int MAX = 999_999_999;
-    private static final int MAX_DIGITS = 9;
+    private static final Pattern DIGITS = Pattern.compile("[0-9]{1,9}");
 
     private Revisions() {}
 
@@ -20,17 +22,6 @@ final class Revisions {
 
     /** Returns the revision in a header's value, or 0 if the value is not a revision. */
     static int parse(String value) {
-        if (value.length() > MAX_DIGITS) {
-            return 0;
-        }
-        int revision = 0;
-        for (int i = 0; i < value.length(); i++) {
-            char digit = value.charAt(i);
-            if (digit < '0' || digit > '9') {
-                return 0;
-            }
-            revision = revision * 10 + (digit - '0');
-        }
-        return revision;
+        return DIGITS.matcher(value).matches() ? Integer.parseInt(value) : 0;
     }
 }

@@ -2,6 +2,7 @@
 package dev.fanout;
 
 import java.util.HexFormat;
+import java.util.function.IntPredicate;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -69,17 +70,8 @@ final class Texts {
         };
     }
 
-    /** A plain loop, because every append checks three names. */
     static boolean isPrintable(String text) {
-        int at = 0;
-        while (at < text.length()) {
-            int point = text.codePointAt(at);
-            if (!isPrintable(point)) {
-                return false;
-            }
-            at += Character.charCount(point);
-        }
-        return true;
+        return allMatch(text, Texts::isPrintable);
     }
 
     /** Uses fixed ranges, so that a name is valid whatever Unicode version the JDK has. */
@@ -95,5 +87,18 @@ final class Texts {
                 || (point >= 0x2066 && point <= 0x2069);
         boolean surrogate = point >= Character.MIN_SURROGATE && point <= Character.MAX_SURROGATE;
         return !lineSeparator && !bidiControl && !surrogate;
+    }
+
+    /** Tests every code point, and every unpaired surrogate. A plain loop, because every append checks three names. */
+    static boolean allMatch(String text, IntPredicate test) {
+        int at = 0;
+        while (at < text.length()) {
+            int point = text.codePointAt(at);
+            if (!test.test(point)) {
+                return false;
+            }
+            at += Character.charCount(point);
+        }
+        return true;
     }
 }

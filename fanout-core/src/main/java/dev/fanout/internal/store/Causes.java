@@ -115,15 +115,11 @@ public final class Causes {
         int i = 0;
         while (i < length) {
             int point = text.codePointAt(i);
-            boolean storable = point != 0 && !isSurrogate(point);
+            boolean storable = point != 0 && Character.getType(point) != Character.SURROGATE;
             int next = i + Character.charCount(point);
             kept.appendCodePoint(storable && next <= MAX_LENGTH ? point : REPLACEMENT);
             i = next;
         }
         return kept.toString();
-    }
-
-    private static boolean isSurrogate(int point) {
-        return point >= Character.MIN_SURROGATE && point <= Character.MAX_SURROGATE;
     }
 }
