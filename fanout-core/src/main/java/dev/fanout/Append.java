@@ -29,16 +29,7 @@ public final class Append {
     private static final int MAX_HEADER = 8192;
     private static final int MAX_KEY = 200;
 
-    private final EntityRef entity;
-    private final OptionalLong expecting;
-    private final OptionalLong sourceVersion;
-    private final Optional<Content> state;
-    private final List<NewEvent> events;
-    private final Map<String, String> headers;
-    private final Optional<String> key;
-    private final Set<String> streams;
-    private final boolean historyOnly;
-    private final TenantSource tenantSource;
+    private final Draft fields;
 
     /** Says whether the caller has named the tenant, has omitted it, or has taken it from the thread's context. */
     enum TenantSource {
@@ -81,16 +72,10 @@ public final class Append {
     public record NewEvent(String type, Content payload, boolean deleted) {}
 
     private Append(Draft draft) {
-        this.entity = draft.entity;
-        this.expecting = draft.expecting;
-        this.sourceVersion = draft.sourceVersion;
-        this.state = draft.state;
-        this.events = List.copyOf(draft.events);
-        this.headers = Map.copyOf(draft.headers);
-        this.key = draft.key;
-        this.streams = Set.copyOf(draft.streams);
-        this.historyOnly = draft.historyOnly;
-        this.tenantSource = draft.tenantSource;
+        draft.events = List.copyOf(draft.events);
+        draft.headers = Map.copyOf(draft.headers);
+        draft.streams = Set.copyOf(draft.streams);
+        this.fields = draft;
     }
 
     /**
@@ -230,9 +215,9 @@ public final class Append {
      */
     @CheckReturnValue
     public Append deleted() {
-        String type = entity.type() + ".deleted";
+        String type = entity().type() + ".deleted";
         if (type.length() > Names.MAX_NAME) {
-            throw new IllegalArgumentException("entity type '" + entity.type()
+            throw new IllegalArgumentException("entity type '" + entity().type()
                     + "' is too long for the tombstone type '" + "<entity type>.deleted' of at most " + Names.MAX_NAME
                     + " characters: name one with deleted(type, payload)");
         }
@@ -315,7 +300,7 @@ public final class Append {
      */
     @CheckReturnValue
     public Append publish(String stream, String... more) {
-        Draft draft = new Draft(this);
+        Draft draft = new Draft(fields);
         draft.streams.add(Names.check("stream", stream));
         for (String other : Objects.requireNonNull(more, "more")) {
             draft.streams.add(Names.check("stream", other));
@@ -337,12 +322,12 @@ public final class Append {
 
     /** {@return the target entity} */
     public EntityRef entity() {
-        return entity;
+        return fields.entity;
     }
 
     @Override
     public String toString() {
-        return "append of " + events.size() + " event(s) to " + entity;
+        return "append of " + events().size() + " event(s) to " + entity();
     }
 
     /**
@@ -351,7 +336,7 @@ public final class Append {
      * @return the version, or empty if not set
      */
     public OptionalLong expecting() {
-        return expecting;
+        return fields.expecting;
     }
 
     /**
@@ -360,7 +345,7 @@ public final class Append {
      * @return the version, or empty if not set
      */
     public OptionalLong sourceVersion() {
-        return sourceVersion;
+        return fields.sourceVersion;
     }
 
     /**
@@ -369,7 +354,7 @@ public final class Append {
      * @return the state, if this append writes one
      */
     public Optional<Content> state() {
-        return state;
+        return fields.state;
     }
 
     /**
@@ -378,7 +363,7 @@ public final class Append {
      * @return the events, unmodifiable
      */
     public List<NewEvent> events() {
-        return events;
+        return fields.events;
     }
 
     /**
@@ -387,7 +372,7 @@ public final class Append {
      * @return the headers, unmodifiable
      */
     public Map<String, String> headers() {
-        return headers;
+        return fields.headers;
     }
 
     /**
@@ -396,21 +381,21 @@ public final class Append {
      * @return the key, if there is one
      */
     public Optional<String> key() {
-        return key;
+        return fields.key;
     }
 
     /** {@return the streams given to {@link #publish}; empty if the entity's type selects the streams} */
     public Set<String> streams() {
-        return streams;
+        return fields.streams;
     }
 
     /** {@return whether {@link #historyOnly()} was called} */
     public boolean isHistoryOnly() {
-        return historyOnly;
+        return fields.historyOnly;
     }
 
     TenantSource tenantSource() {
-        return tenantSource;
+        return fields.tenantSource;
     }
 
     Append with(TenantSource source) {
@@ -427,21 +412,21 @@ public final class Append {
     }
 
     private Append with(Consumer<Draft> change) {
-        Draft draft = new Draft(this);
+        Draft draft = new Draft(fields);
         change.accept(draft);
         return new Append(draft);
     }
 
-    /** A mutable copy of an append. It never leaves the method that creates it. */
+    /** The fields of an append. They MUST NOT change once an append holds them. */
     private static final class Draft {
         private final EntityRef entity;
         private OptionalLong expecting = OptionalLong.empty();
         private OptionalLong sourceVersion = OptionalLong.empty();
         private Optional<Content> state = Optional.empty();
-        private final List<NewEvent> events = new ArrayList<>(1);
-        private final Map<String, String> headers = new LinkedHashMap<>();
+        private List<NewEvent> events = new ArrayList<>(1);
+        private Map<String, String> headers = new LinkedHashMap<>();
         private Optional<String> key = Optional.empty();
-        private final Set<String> streams = new LinkedHashSet<>();
+        private Set<String> streams = new LinkedHashSet<>();
         private boolean historyOnly;
         private TenantSource tenantSource = TenantSource.NAMED;
 
@@ -449,7 +434,7 @@ public final class Append {
             this.entity = entity;
         }
 
-        Draft(Append from) {
+        Draft(Draft from) {
             entity = from.entity;
             expecting = from.expecting;
             sourceVersion = from.sourceVersion;
