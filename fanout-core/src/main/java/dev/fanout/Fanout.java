@@ -810,9 +810,7 @@ public final class Fanout<T> implements AutoCloseable {
      */
     public Progress eraseTenant(String tenant, java.util.function.Consumer<? super Progress> watcher) {
         return new Eraser(engine)
-                .eraseTenant(
-                        EntityRef.checkTenant(Objects.requireNonNull(tenant, "tenant")),
-                        Objects.requireNonNull(watcher, "watcher"));
+                .eraseTenant(EntityRef.checkTenant(tenant), Objects.requireNonNull(watcher, "watcher"));
     }
 
     /**

@@ -87,7 +87,7 @@ public final class DeclarationChanges {
         return "stream=" + stream + ", kind=" + kind + (target == null ? "" : ", to=" + target);
     }
 
-    private static String streamName(int no, Layout layout) {
+    static String streamName(int no, Layout layout) {
         return layout.stream(no).map(Layout.Stream::name).orElse("?");
     }
 

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.internal.store;
 
+import static dev.fanout.internal.store.DeclarationChanges.streamName;
+
 import dev.fanout.StartRefusedException;
 import dev.fanout.internal.store.Declaration.Child;
 import java.util.ArrayList;
@@ -21,12 +23,9 @@ final class StreamLinks {
         this.declared =
                 children.stream().filter(child -> child.target() != null).toList();
         stored.attachments()
-                .forEach(link -> stored.target(link).ifPresent(target -> parents.put(target.name(), stream(link))));
+                .forEach(link -> stored.target(link)
+                        .ifPresent(target -> parents.put(target.name(), streamName(link.stream(), stored))));
         declared.forEach(child -> parents.put(child.target(), child.stream()));
-    }
-
-    private String stream(Layout.Attachment link) {
-        return stored.stream(link.stream()).map(Layout.Stream::name).orElse("?");
     }
 
     void check() {
@@ -42,7 +41,8 @@ final class StreamLinks {
                 .ifPresent(other -> {
                     throw StartRefusedException.of(
                             "stream '" + target.name() + "' is stored as a child of stream '"
-                                    + stream(other) + "' (by child '" + other.child() + "') and declared as one of '"
+                                    + streamName(other.stream(), stored) + "' (by child '" + other.child()
+                                    + "') and declared as one of '"
                                     + child.stream()
                                     + "' (by child '" + child.name()
                                     + "'): an entity must reach it by one way only.",

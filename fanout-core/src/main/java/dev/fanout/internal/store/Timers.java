@@ -37,7 +37,7 @@ public interface Timers<T> {
 
         /** Checks both parts. */
         public Key {
-            EntityRef.checkTenant(Objects.requireNonNull(tenant, "tenant"));
+            EntityRef.checkTenant(tenant);
             if (Objects.requireNonNull(name, "key").isEmpty() || name.length() > MAX_KEY) {
                 throw new IllegalArgumentException(
                         "a timer's key has " + name.length() + " characters: use 1 to " + MAX_KEY);
