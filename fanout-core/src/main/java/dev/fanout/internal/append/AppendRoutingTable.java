@@ -171,18 +171,11 @@ public final class AppendRoutingTable {
      */
     public TargetStreams of(Append append) {
         TargetStreams targetStreams = append.streams().isEmpty() ? byEntityType(append) : named(append);
-        if (append.isHistoryOnly()) {
-            checkNoStreams(append);
-            return TargetStreams.NOWHERE;
-        }
-        return targetStreams;
-    }
-
-    private static void checkNoStreams(Append append) {
-        if (!append.streams().isEmpty()) {
+        if (append.isHistoryOnly() && !append.streams().isEmpty()) {
             throw new AppendRefusedException(append + " says historyOnly() and publish("
                     + String.join(", ", append.streams()) + "): its events go to streams or they don't; leave one out");
         }
+        return append.isHistoryOnly() ? TargetStreams.NOWHERE : targetStreams;
     }
 
     /**

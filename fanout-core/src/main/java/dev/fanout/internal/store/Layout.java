@@ -36,24 +36,13 @@ public record Layout(
     private static final int ALL_PARTITIONS = 4096;
 
     /**
-     * Creates a layout in which every attachment reads its stream's current partition set.
-     *
-     * @param streams all streams
-     * @param attachments all attached children
-     * @param rebuilds the rebuilds in progress
-     */
-    public Layout(List<Stream> streams, List<Attachment> attachments, List<Rebuilding> rebuilds) {
-        this(streams, attachments, rebuilds, Map.of(), Map.of());
-    }
-
-    /**
      * Creates a layout with no rebuilds in progress.
      *
      * @param streams all streams
      * @param attachments all attached children
      */
     public Layout(List<Stream> streams, List<Attachment> attachments) {
-        this(streams, attachments, List.of());
+        this(streams, attachments, List.of(), Map.of(), Map.of());
     }
 
     /**
