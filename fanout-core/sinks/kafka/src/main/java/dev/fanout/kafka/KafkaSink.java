@@ -85,9 +85,6 @@ public final class KafkaSink implements Projection, AutoCloseable {
         EXPANDED_JSON
     }
 
-    /** How long a topic must be missing or refused before its entities are parked. Brokers may be creating it. */
-    private static final Duration TOPIC_GRACE = Duration.ofSeconds(3);
-
     private final Map<String, Object> settings;
     private final RecordLayout layout;
     private final Duration timeout;
@@ -111,7 +108,7 @@ public final class KafkaSink implements Projection, AutoCloseable {
         this.nanoTime = builder.nanoTime;
         this.producers = producers;
         Map<String, Object> probeSettings = ConnectionSettings.consumer(settings, true);
-        this.probe = new TopicProbe(() -> consumers.apply(probeSettings), TOPIC_GRACE);
+        this.probe = new TopicProbe(() -> consumers.apply(probeSettings));
         this.compaction = new CompactionMonitor(settings, layout);
         this.keyFunction = builder.keyFunction;
     }
@@ -158,7 +155,7 @@ public final class KafkaSink implements Projection, AutoCloseable {
      */
     @Override
     public Optional<String> storeId() {
-        String addresses = new TreeSet<>(topics()) + sampleKey();
+        String addresses = new TreeSet<>(layout.topics()) + sampleKey();
         return Optional.of(UUID.nameUUIDFromBytes(addresses.getBytes(UTF_8)).toString());
     }
 
@@ -175,11 +172,6 @@ public final class KafkaSink implements Projection, AutoCloseable {
         }
     }
 
-    private List<String> topics() {
-        TopicChoice choice = layout.topicChoice();
-        return choice == null ? List.of(layout.topic()) : choice.topics();
-    }
-
     /**
      * Returns the faults that do not stop delivery: one problem of the kind {@code kafka_partitions_added} for each
      * compacted topic whose keys have moved to other partitions. The sink checks a topic in the background, every
@@ -191,7 +183,7 @@ public final class KafkaSink implements Projection, AutoCloseable {
      */
     @Override
     public List<Status.Problem> storeProblems() {
-        topics().stream().filter(RecordLayout::isValidTopic).forEach(compaction::watch);
+        layout.topics().stream().filter(RecordLayout::isValidTopic).forEach(compaction::watch);
         compaction.watchWrittenTopics();
         return compaction.problems();
     }

@@ -6,14 +6,12 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import dev.fanout.EntityRef;
 import dev.fanout.Event;
 import dev.fanout.kafka.KafkaSink.Encoding;
-import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.function.BiFunction;
+import java.util.regex.Pattern;
 import org.apache.kafka.clients.producer.ProducerRecord;
-import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.header.Headers;
-import org.apache.kafka.common.header.internals.RecordHeader;
 import org.apache.kafka.common.header.internals.RecordHeaders;
 import org.jspecify.annotations.Nullable;
 
@@ -45,7 +43,7 @@ record RecordLayout(
         @Nullable BiFunction<String, EntityRef, byte[]> customKey,
         @Nullable ValueFormat<?> valueFormat) {
 
-    private static final int MAX_TOPIC_LENGTH = 249;
+    private static final Pattern TOPIC_NAME = Pattern.compile("[A-Za-z0-9._-]{1,249}");
     private static final List<String> TRACE_HEADERS = List.of("traceparent", "tracestate");
 
     static final EntityRef SAMPLE = EntityRef.of("sample", "1");
@@ -61,32 +59,22 @@ record RecordLayout(
     }
 
     static boolean isValidTopic(String name) {
-        for (int i = 0; i < name.length(); i++) {
-            char c = name.charAt(i);
-            if (c > 'z' || !(Character.isLetterOrDigit(c) || c == '.' || c == '_' || c == '-')) {
-                return false;
-            }
-        }
-        return !name.isEmpty() && name.length() <= MAX_TOPIC_LENGTH && !name.equals(".") && !name.equals("..");
-    }
-
-    boolean hasPlaceholders() {
-        return topic.indexOf('{') >= 0;
+        return TOPIC_NAME.matcher(name).matches() && !name.equals(".") && !name.equals("..");
     }
 
     /** Whether a fault of one topic must park its entities, so that other topics continue. */
     boolean hasSeveralTopics() {
-        return hasPlaceholders() || topicChoice != null;
+        return topic.indexOf('{') >= 0 || topicChoice != null;
+    }
+
+    /** Returns the topics with their placeholders unexpanded. */
+    List<String> topics() {
+        return topicChoice == null ? List.of(topic) : topicChoice.topics();
     }
 
     /** Returns all topics that may hold records of an entity. */
     List<String> topicsOf(EntityRef entity) {
-        return topicChoice == null
-                ? List.of(topicOf(topic, entity))
-                : topicChoice.topics().stream()
-                        .map(name -> topicOf(name, entity))
-                        .distinct()
-                        .toList();
+        return topics().stream().map(name -> topicOf(name, entity)).distinct().toList();
     }
 
     /** Returns an event's records. A tombstone has one for each topic, and only the chosen topic gets its payload. */
@@ -109,7 +97,8 @@ record RecordLayout(
 
     /** Returns the record with which compaction removes a tombstone's key. Its null MUST NOT pass through an encoding. */
     ProducerRecord<byte[], byte[]> followUp(Event event, ProducerRecord<byte[], byte[]> record) {
-        List<Header> headers = headers(event.withoutLocalHeaders(), false);
+        Headers headers = new RecordHeaders();
+        addHeaders(headers, event.withoutLocalHeaders(), false);
         add(headers, HeaderNames.FOLLOW_UP, "true");
         return new ProducerRecord<>(record.topic(), null, record.key(), null, headers);
     }
@@ -125,17 +114,16 @@ record RecordLayout(
     /** Leaves the timestamp to the producer: with the event's time, retention could delete a replay at once. */
     private ProducerRecord<byte[], byte[]> encode(Event event, String name, boolean withPayload) {
         byte[] key = key(name, event.entity());
-        if (valueFormat == null) {
-            byte[] value = value(event, withPayload ? event.payload().json() : "null");
-            return new ProducerRecord<>(name, null, key, value, headers(event, value != null));
-        }
         // The serializer's headers come first, because readers take the last header of a name.
         Headers headers = new RecordHeaders();
-        byte[] value = withPayload ? valueFormat.serialize(name, headers, event) : null;
-        headers(event, value != null).forEach(headers::add);
-        if (withPayload) {
-            headers.add(HeaderNames.SERIALIZED, "true".getBytes(UTF_8));
+        byte[] value = null;
+        if (valueFormat == null) {
+            value = value(event, withPayload ? event.payload().json() : "null");
+        } else if (withPayload) {
+            value = valueFormat.serialize(name, headers, event);
         }
+        addHeaders(headers, event, value != null);
+        addFlag(headers, HeaderNames.SERIALIZED, valueFormat != null && withPayload);
         return new ProducerRecord<>(name, null, key, value, headers);
     }
 
@@ -160,8 +148,7 @@ record RecordLayout(
         return bytes(valueEncoding == Encoding.EXPANDED_JSON ? ExpandedJson.of(json) : json, valueEncoding);
     }
 
-    private List<Header> headers(Event event, boolean hasValue) {
-        List<Header> headers = new ArrayList<>(16);
+    private void addHeaders(Headers headers, Event event, boolean hasValue) {
         String id = event.id().toString();
         if (debeziumKey != null) {
             add(headers, HeaderNames.DEBEZIUM_ID, id);
@@ -198,14 +185,13 @@ record RecordLayout(
                 add(headers, "ce_" + name, value);
             }
         });
-        return headers;
     }
 
-    private static void add(List<Header> headers, String name, String value) {
-        headers.add(new RecordHeader(name, value.getBytes(UTF_8)));
+    private static void add(Headers headers, String name, String value) {
+        headers.add(name, value.getBytes(UTF_8));
     }
 
-    private static void addFlag(List<Header> headers, String name, boolean set) {
+    private static void addFlag(Headers headers, String name, boolean set) {
         if (set) {
             add(headers, name, "true");
         }

@@ -35,17 +35,18 @@ final class TopicProbe {
      */
     record Fault(Throwable cause, boolean confirmed) {}
 
+    /** How long a topic must be missing or refused before its entities are parked. Brokers may be creating it. */
+    private static final Duration GRACE = Duration.ofSeconds(3);
+
     private final Supplier<Consumer<byte[], byte[]>> consumers;
-    private final Duration grace;
     private final Map<String, Long> faultySinceNanos = new ConcurrentHashMap<>();
     private final Lock lock = new ReentrantLock();
 
     private volatile @Nullable Consumer<byte[], byte[]> consumer;
     private volatile boolean closed;
 
-    TopicProbe(Supplier<Consumer<byte[], byte[]>> consumers, Duration grace) {
+    TopicProbe(Supplier<Consumer<byte[], byte[]>> consumers) {
         this.consumers = consumers;
-        this.grace = grace;
     }
 
     /** Whether the failure is a broker's answer about one topic, which says nothing about other topics. */
@@ -75,7 +76,7 @@ final class TopicProbe {
                 return null;
             }
             long since = faultySinceNanos.computeIfAbsent(topic, key -> System.nanoTime());
-            return new Fault(cause, System.nanoTime() - since >= grace.toNanos());
+            return new Fault(cause, System.nanoTime() - since >= GRACE.toNanos());
         } finally {
             lock.unlock();
         }
