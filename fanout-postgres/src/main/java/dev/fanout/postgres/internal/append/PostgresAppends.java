@@ -10,7 +10,6 @@ import dev.fanout.Work;
 import dev.fanout.internal.store.Appends;
 import dev.fanout.internal.store.Layout;
 import dev.fanout.jdbc.internal.NamedStatement;
-import dev.fanout.jdbc.internal.Parameters;
 import dev.fanout.jdbc.internal.ThreadTransaction;
 import dev.fanout.postgres.internal.jdbc.SelfDeadlockGuard;
 import dev.fanout.postgres.internal.jdbc.SqlFailures;
@@ -18,7 +17,6 @@ import dev.fanout.postgres.internal.jdbc.StandbyGuard;
 import dev.fanout.postgres.internal.jdbc.StoreContext;
 import dev.fanout.postgres.internal.topology.LayoutRegistry;
 import java.sql.Connection;
-import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -71,7 +69,8 @@ public final class PostgresAppends implements Appends<Connection> {
                     ? withEarlierStreams(tx, batch, results)
                     : results;
         } catch (SQLException e) {
-            throw failure(tx, batch, e);
+            String more = batch.size() == 1 ? "" : " and " + (batch.size() - 1) + " more";
+            throw failure(tx, "appending to " + batch.getFirst().entity() + more, e);
         } finally {
             ended.run();
         }
@@ -127,34 +126,18 @@ public final class PostgresAppends implements Appends<Connection> {
     private List<Result> withEarlierStreams(Connection tx, List<EntityAppend> batch, List<Result> results)
             throws SQLException {
         List<Result> complete = new ArrayList<>(results);
-        try (PreparedStatement find =
-                tx.prepareStatement(storeContext.statements().get("append/find-streams"))) {
-            for (int i = 0; i < complete.size(); i++) {
-                if (complete.get(i) instanceof Result.Repeated repeated) {
-                    EntityRef entity = batch.get(i).entity();
-                    Parameters.of(find)
-                            .add(entity.tenant())
-                            .add(entity.type())
-                            .add(entity.id())
-                            .add(repeated.events().getFirst().version());
-                    complete.set(i, new Result.Repeated(repeated.events(), streams(find)));
-                }
+        for (int i = 0; i < complete.size(); i++) {
+            if (complete.get(i) instanceof Result.Repeated repeated) {
+                EntityRef entity = batch.get(i).entity();
+                long version = repeated.events().getFirst().version();
+                List<Set<Integer>> streams = storeContext
+                        .prepare(tx, "append/find-streams")
+                        .addAll(entity.tenant(), entity.type(), entity.id(), version)
+                        .query(row -> Set.of((Integer[]) row.getArray(1).getArray()));
+                complete.set(i, new Result.Repeated(repeated.events(), streams.getFirst()));
             }
         }
         return complete;
-    }
-
-    private static Set<Integer> streams(PreparedStatement find) throws SQLException {
-        try (ResultSet row = find.executeQuery()) {
-            row.next();
-            return Set.of((Integer[]) row.getArray(1).getArray());
-        }
-    }
-
-    private FanoutException failure(Connection tx, List<EntityAppend> batch, SQLException e) {
-        String what = "appending to " + batch.getFirst().entity()
-                + (batch.size() == 1 ? "" : " and " + (batch.size() - 1) + " more");
-        return failure(tx, what, e);
     }
 
     /** Translates the failure of a write in the application's transaction. */

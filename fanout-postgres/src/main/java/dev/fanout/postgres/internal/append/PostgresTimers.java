@@ -51,9 +51,8 @@ public final class PostgresTimers implements Timers<Connection> {
 
     @Override
     public Duration schedule(Connection tx, Timer timer, long seenVersion) {
-        String what = "scheduling a timer for " + timer.entity();
         List<NewEvent> events = timer.append().events();
-        try (NamedStatement call = prepareInApplication(tx, "append/schedule-timer")) {
+        return inApplication(tx, "scheduling a timer for " + timer.entity(), "append/schedule-timer", call -> {
             call.set("due_at", timer.dueAt().toString())
                     .set("tenant", timer.key().tenant())
                     .set("key", timer.key().name())
@@ -69,30 +68,24 @@ public final class PostgresTimers implements Timers<Connection> {
                     .setTexts("payloads", events, NewEvent::payload)
                     .setTexts("headers", events, event -> HeaderJson.encode(event.headers()))
                     .set("seen_version", seenVersion);
-            return call.results().all(row -> micros(row.getLong(1))).getFirst();
-        } catch (SQLException e) {
-            throw appends.failure(tx, what, e);
-        }
+            return micros(call.results().number());
+        });
     }
 
     @Override
     public boolean cancel(Connection tx, Key key) {
-        try (NamedStatement call = prepareInApplication(tx, "append/cancel-timer")) {
+        return inApplication(tx, "cancelling a timer", "append/cancel-timer", call -> {
             call.add(key.tenant()).add(key.name());
-            return call.results().all(row -> row.getBoolean(1)).getFirst();
-        } catch (SQLException e) {
-            throw appends.failure(tx, "cancelling a timer", e);
-        }
+            return call.results().isTrue();
+        });
     }
 
     @Override
     public boolean exists(Connection tx, String name, boolean inDefaultTenant) {
-        try (NamedStatement call = prepareInApplication(tx, "append/has-timer")) {
+        return inApplication(tx, "looking for a timer", "append/has-timer", call -> {
             call.add(name).add(inDefaultTenant);
-            return call.results().all(row -> row.getBoolean(1)).getFirst();
-        } catch (SQLException e) {
-            throw appends.failure(tx, "looking for a timer", e);
-        }
+            return call.results().isTrue();
+        });
     }
 
     @Override
@@ -100,30 +93,30 @@ public final class PostgresTimers implements Timers<Connection> {
         if (callers.contains(attachment)) {
             return;
         }
-        try (NamedStatement call = prepareInApplication(tx, "append/record-timer-caller")) {
+        String what = "recording that " + attachment.declared() + " uses timers";
+        inApplication(tx, what, "append/record-timer-caller", call -> {
             call.set("child", attachment.declared());
-            if (call.results().all(row -> row.getBoolean(1)).getFirst()) {
-                callers.add(attachment);
-            }
-        } catch (SQLException e) {
-            throw appends.failure(tx, "recording that " + attachment.declared() + " uses timers", e);
-        }
+            return call.results().isTrue() && callers.add(attachment);
+        });
     }
 
     @Override
     public void reportSkipped(Connection tx, String child) {
-        try (NamedStatement call = prepareInApplication(tx, "append/report-skipped-timer")) {
-            Status.Problem problem = TimerProblems.skipped(child);
-            ProblemParameters.bind(call, problem);
-            call.execute();
-        } catch (SQLException e) {
-            throw appends.failure(tx, "reporting the skipped timers of " + child, e);
-        }
+        inApplication(tx, "reporting the skipped timers of " + child, "append/report-skipped-timer", call -> {
+            ProblemParameters.bind(call, TimerProblems.skipped(child));
+            return call.execute();
+        });
     }
 
-    private NamedStatement prepareInApplication(Connection tx, String name) throws SQLException {
-        appends.requireWritable(tx);
-        return storeContext.prepare(tx, name);
+    private <R> R inApplication(Connection tx, String what, String name, StoreContext.Call<R> work) {
+        try {
+            appends.requireWritable(tx);
+            try (NamedStatement call = storeContext.prepare(tx, name)) {
+                return work.on(call);
+            }
+        } catch (SQLException e) {
+            throw appends.failure(tx, what, e);
+        }
     }
 
     @Override
@@ -162,11 +155,7 @@ public final class PostgresTimers implements Timers<Connection> {
         storeContext.connectionRunner().sharedTransaction("firing timers", (tx, timeout) -> {
             timeout.useForEngine();
             // The commit is durable, because a crash must not undo an event that a child has received.
-            try (NamedStatement call = storeContext.prepare(
-                    tx, "jdbc/begin-engine", "jdbc/commit-durably", "append/limit-timer-lock-wait")) {
-                call.add(storeContext.idleTimeout());
-                call.execute();
-            }
+            storeContext.beginDurably(tx, "append/limit-timer-lock-wait", NamedStatement::execute);
             TimerClaim claim = new TimerClaim(storeContext, tx, limit, bytes);
             return fireClaimed(tx, only.isEmpty() ? claim.oldest() : claim.listed(only), firing);
         });
@@ -224,7 +213,7 @@ public final class PostgresTimers implements Timers<Connection> {
             return false;
         }
         List<Key> finished = firing.fire(tx, appends, due);
-        delete(tx, finished);
+        storeContext.run(tx, "append/delete-fired-timers", texts(finished, Key::tenant), texts(finished, Key::name));
         for (Status.Problem dropped : TimerProblems.dropped(due, finished)) {
             try (NamedStatement call = storeContext.prepare(tx, "cluster/report-problem")) {
                 ProblemParameters.bind(call, dropped).set("valid_millis", TimerProblems.DROPPED_FOR.toMillis());
@@ -232,13 +221,6 @@ public final class PostgresTimers implements Timers<Connection> {
             }
         }
         return true;
-    }
-
-    private void delete(Connection tx, List<Key> keys) throws SQLException {
-        try (NamedStatement call = storeContext.prepare(tx, "append/delete-fired-timers")) {
-            call.add(texts(keys, Key::tenant)).add(texts(keys, Key::name));
-            call.execute();
-        }
     }
 
     @Override
@@ -317,7 +299,7 @@ public final class PostgresTimers implements Timers<Connection> {
         return Duration.of(micros, ChronoUnit.MICROS);
     }
 
-    static <E> String[] texts(List<E> items, Function<E, @Nullable String> text) {
-        return items.stream().map(text).toArray(String[]::new);
+    private static String[] texts(List<Key> keys, Function<Key, String> text) {
+        return keys.stream().map(text).toArray(String[]::new);
     }
 }

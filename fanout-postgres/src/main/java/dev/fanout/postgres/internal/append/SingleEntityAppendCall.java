@@ -57,10 +57,7 @@ public final class SingleEntityAppendCall {
             bindFirst(call, append.events().getFirst(), routes);
             bindWakes(call, storeContext, tx, routes);
             bindMore(tx, call, append.events());
-            try (ResultSet row = call.executeQuery()) {
-                row.next();
-                return readResult(append, row);
-            }
+            return call.results().one(row -> readResult(append, row));
         }
     }
 
@@ -71,7 +68,7 @@ public final class SingleEntityAppendCall {
         bindLong(call, "expected_version", append.expecting());
         bindLong(call, "source_version", append.sourceVersion());
         call.set("state", state(append));
-        call.set("ends_deleted", last(append).deleted());
+        call.set("ends_deleted", append.events().getLast().deleted());
         call.set("has_tombstone", append.events().stream().anyMatch(NewEvent::deleted));
         call.set("key", append.key().orElse(null));
     }
@@ -107,13 +104,9 @@ public final class SingleEntityAppendCall {
                         : tx.createArrayOf(type, more.stream().map(part).toArray()));
     }
 
-    private static NewEvent last(EntityAppend append) {
-        return append.events().getLast();
-    }
-
     /** Returns the state to store. A deleted entity has none, even if the tombstone came with one. */
     static @Nullable String state(EntityAppend append) {
-        return last(append).deleted() ? null : append.state().orElse(null);
+        return append.events().getLast().deleted() ? null : append.state().orElse(null);
     }
 
     static void bindLong(NamedStatement call, String name, OptionalLong value) throws SQLException {

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.fanout.postgres.internal.append;
 
-import static dev.fanout.postgres.internal.append.PostgresTimers.texts;
-
 import dev.fanout.EntityRef;
 import dev.fanout.internal.store.Appends.EntityAppend;
 import dev.fanout.internal.store.Appends.NewEvent;
@@ -10,7 +8,6 @@ import dev.fanout.internal.store.Timers;
 import dev.fanout.internal.store.Timers.Due;
 import dev.fanout.internal.store.Timers.Target;
 import dev.fanout.internal.store.Timers.Timer;
-import dev.fanout.jdbc.internal.NamedStatement;
 import dev.fanout.jdbc.internal.Parameters;
 import dev.fanout.postgres.internal.jdbc.EventRowMapper;
 import dev.fanout.postgres.internal.jdbc.HeaderJson;
@@ -99,42 +96,42 @@ record TimerClaim(StoreContext storeContext, Connection tx, int limit, long byte
     }
 
     private List<Due> lockOldest(List<EntityRef> except) throws SQLException {
-        try (NamedStatement call = storeContext.prepare(tx, "append/claim-due-timers")) {
-            bind(call, except).set("limit", limit).set("byte_limit", bytes);
-            return call.results().all(TimerClaim::due);
-        }
+        return prepare("append/claim-due-timers", except)
+                .set("limit", limit)
+                .set("byte_limit", bytes)
+                .query(TimerClaim::due);
     }
 
     private List<Due> lock(List<Timers.Key> keys) throws SQLException {
-        try (NamedStatement call = storeContext.prepare(tx, "append/claim-listed-timers")) {
-            call.set("tenants", texts(keys, Timers.Key::tenant))
-                    .set("keys", texts(keys, Timers.Key::name))
-                    .set("limit", limit)
-                    .set("byte_limit", bytes);
-            return call.results().all(TimerClaim::due);
-        }
+        return storeContext
+                .prepare(tx, "append/claim-listed-timers")
+                .setTexts("tenants", keys, Timers.Key::tenant)
+                .setTexts("keys", keys, Timers.Key::name)
+                .set("limit", limit)
+                .set("byte_limit", bytes)
+                .query(TimerClaim::due);
     }
 
     private List<Queued> queues(List<EntityRef> entities) throws SQLException {
         if (entities.isEmpty()) {
             return List.of();
         }
-        try (NamedStatement call = storeContext.prepare(tx, "append/read-timer-queues")) {
-            bind(call, entities).set("harmless_cause", Timers.LOCK_CONFLICT).set("limit_per_entity", limit);
-            return call.results()
-                    .all(row -> new Queued(
-                            new Timers.Key(row.getString("tenant"), row.getString("key")),
-                            entity(row),
-                            row.getBoolean("refused"),
-                            Target.valueOf(row.getString("target"))));
-        }
+        return prepare("append/read-timer-queues", entities)
+                .set("harmless_cause", Timers.LOCK_CONFLICT)
+                .set("limit_per_entity", limit)
+                .query(row -> new Queued(
+                        new Timers.Key(row.getString("tenant"), row.getString("key")),
+                        entity(row),
+                        row.getBoolean("refused"),
+                        Target.valueOf(row.getString("target"))));
     }
 
-    private static Parameters bind(Parameters parameters, List<EntityRef> entities) throws SQLException {
-        return parameters
-                .set("tenants", texts(entities, EntityRef::tenant))
-                .set("types", texts(entities, EntityRef::type))
-                .set("ids", texts(entities, EntityRef::id));
+    private Parameters prepare(String name, List<EntityRef> entities) throws SQLException {
+        return storeContext
+                .prepare(tx, name)
+                .setTexts("tenants", entities, EntityRef::tenant)
+                .setTexts("types", entities, EntityRef::type)
+                .setTexts("ids", entities, EntityRef::id);
     }
 
     private static List<EntityRef> entities(List<Due> timers) {

@@ -82,13 +82,11 @@ public final class PostgresQueueInstances implements Queues {
             return;
         }
         try (NamedStatement call = storeContext.prepare(connection, "queue/read-oldest")) {
-            call.add(stream);
-            try (ResultSet row = call.executeQuery()) {
-                row.next();
-                long micros = row.getLong(1);
-                if (!row.wasNull()) {
-                    instances.forEach(one -> RecordsRemovedException.check(one.spec(), EventRowMapper.instant(micros)));
-                }
+            ResultSet row = call.add(stream).results().rows();
+            row.next();
+            long micros = row.getLong(1);
+            if (!row.wasNull()) {
+                instances.forEach(one -> RecordsRemovedException.check(one.spec(), EventRowMapper.instant(micros)));
             }
         }
     }
@@ -167,13 +165,10 @@ public final class PostgresQueueInstances implements Queues {
     public boolean remove(String queue, String tenant, String id) {
         return storeContext.connectionRunner().transaction("removing an instance", connection -> {
             LockedQueue lockedQueue = lock(connection, queue);
-            if (lockedQueue == null) {
-                return false;
-            }
-            try (NamedStatement call = storeContext.prepare(connection, "queue/remove-instance")) {
-                call.add(lockedQueue.queue()).add(tenant).add(id);
-                return call.results().any();
-            }
+            return lockedQueue != null
+                    && storeContext
+                            .statements()
+                            .any(connection, "queue/remove-instance", lockedQueue.queue(), tenant, id);
         });
     }
 
