@@ -161,10 +161,7 @@ final class DeclaredInstance {
         Filter union = Filters.union(found, spec.filter());
         awaitsNode = !union.equals(found);
         // A restart that changes nothing MUST NOT write: it could undo what another release has just stored.
-        declared = (before != null
-                        && hasRightMark(before)
-                        && isStored(copy(spec.tenant(), union).spec()))
-                || write(union);
+        declared = (before != null && hasRightMark(before) && isStored(withFilter(union))) || write(union);
         if (declared) {
             histories.declareInstanceFilter(queue, spec, found, awaitsNode);
         }
@@ -182,8 +179,8 @@ final class DeclaredInstance {
     }
 
     private boolean isStored(InstanceSpec wanted) {
-        return read(spec.tenant())
-                .filter(one -> one.equals(forTenant(wanted, spec.tenant(), one.start())))
+        return read(wanted.tenant())
+                .filter(one -> one.equals(forTenant(wanted, wanted.tenant(), one.start())))
                 .isPresent();
     }
 
@@ -310,8 +307,7 @@ final class DeclaredInstance {
     private synchronized void copyTemplate(List<String> tenants) {
         Stored now = refresh();
         if (now == null || now.change() != templateChange) {
-            template = read(spec.tenant())
-                    .orElseGet(() -> copy(spec.tenant(), spec.filter()).spec());
+            template = read(spec.tenant()).orElseGet(() -> withFilter(spec.filter()));
             templateChange = now == null ? 0 : now.change();
             current.clear();
         }
@@ -326,10 +322,7 @@ final class DeclaredInstance {
             }
             // A change number proves nothing: the application's old release may have written its own options later.
             InstanceSpec wanted = forTenant(template, tenant, startOf(tenant));
-            boolean isEqual = copy != null
-                    && read(tenant)
-                            .filter(one -> one.equals(forTenant(wanted, tenant, one.start())))
-                            .isPresent();
+            boolean isEqual = copy != null && isStored(wanted);
             if (copy != null && isEqual && copy.allTenants()) {
                 current.put(tenant, copy.change());
             } else {
@@ -506,13 +499,12 @@ final class DeclaredInstance {
 
     private boolean write(Filter filter) {
         return store.queues()
-                .register(queue, List.of(copy(spec.tenant(), filter)))
+                .register(queue, List.of(new Registration(withFilter(filter), registration.config(), allTenants)))
                 .isPresent();
     }
 
-    private Registration copy(String tenant, Filter filter) {
-        return new Registration(
-                forTenant(spec.filter(filter), tenant, startOf(tenant)), registration.config(), allTenants);
+    private InstanceSpec withFilter(Filter filter) {
+        return forTenant(spec.filter(filter), spec.tenant(), startOf(spec.tenant()));
     }
 
     /** A start time would be refused once retention has passed it, and a later tenant has no earlier events. */

@@ -9,7 +9,7 @@ import dev.fanout.internal.topology.ChildFilter;
 import dev.fanout.internal.topology.ErasedTypeMatcher;
 import java.util.Collection;
 import java.util.HashMap;
-import java.util.LinkedHashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -102,16 +102,10 @@ final class InstanceTombstoneRouter {
         if (known == null) {
             return instanceCache.ofTenant(event.entity().tenant());
         }
-        Set<CachedInstance> candidates = new LinkedHashSet<>(instanceCache.matching(event));
-        Set<Long> matched = new TreeSet<>();
-        candidates.forEach(instance -> matched.add(instance.no()));
-        for (long no : known) {
-            CachedInstance instance = instanceCache.find(no);
-            if (instance != null && !matched.contains(no)) {
-                candidates.add(instance);
-            }
-        }
-        return candidates;
+        Map<Long, CachedInstance> candidates = new LinkedHashMap<>();
+        instanceCache.matching(event).forEach(instance -> candidates.put(instance.no(), instance));
+        known.forEach(no -> candidates.computeIfAbsent(no, instanceCache::find));
+        return candidates.values();
     }
 
     /** Returns whether a record is a tombstone that the instance receives whatever the filters say. */
