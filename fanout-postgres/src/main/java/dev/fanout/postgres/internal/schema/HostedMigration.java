@@ -70,7 +70,7 @@ public final class HostedMigration implements AutoCloseable {
                             + " cannot upgrade them:",
                     "run " + tool + " as their owner, or grant the owner's role to " + tool + "'s role");
         }
-        StoreOpener opener = new StoreOpener(context, MigrationMode.MIGRATE);
+        StoreOpener opener = new StoreOpener(context, MigrationMode.MIGRATE, false);
         Layout stored;
         try {
             stored = opener.migrate();

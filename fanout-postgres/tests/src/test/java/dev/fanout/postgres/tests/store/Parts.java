@@ -85,7 +85,7 @@ final class Parts implements AutoCloseable {
         StoreContext storeContext =
                 new StoreContext(new SchemaName("fanout"), pool, DirectConnections.of(pool, direct));
         Declaration declaration = declaration(Settings.defaults().wakeMode(WakeMode.ADAPTIVE));
-        return new Parts(storeContext, new StoreOpener(storeContext, MigrationMode.MIGRATE).open(declaration));
+        return new Parts(storeContext, new StoreOpener(storeContext, MigrationMode.MIGRATE, false).open(declaration));
     }
 
     private static Declaration declaration(Settings settings) {
