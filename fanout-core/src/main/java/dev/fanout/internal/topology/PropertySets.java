@@ -19,6 +19,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -188,8 +189,9 @@ public final class PropertySets {
         boolean checkStored(Change change) {
             List<Payload> payloads = change.mayBeRename() ? payloads() : List.of();
             if (payloads.stream()
-                    .flatMap(one -> change.shape().objectsIn(one.as(Object.class)))
-                    .anyMatch(change::affects)) {
+                    .anyMatch(one -> tree(one)
+                            .map(json -> change.shape().objectsIn(json).anyMatch(change::affects))
+                            .orElse(true))) {
                 throw refusal(change);
             }
             return !payloads.isEmpty();
@@ -211,13 +213,23 @@ public final class PropertySets {
 
         /** A name that the class still writes is not dropped, although the class may not read it. */
         private static Stream<Change> changes(PayloadShape shape, Payload payload, Set<String> written) {
-            return shape.objectsIn(payload.as(Object.class))
+            return tree(payload).stream()
+                    .flatMap(shape::objectsIn)
                     .map(object -> object.keySet().stream()
                             .map(String::valueOf)
                             .filter(name -> shape.properties().containsKey(name) || !written.contains(name))
                             .toList())
                     .map(shape::since)
                     .filter(Change::mayBeRename);
+        }
+
+        /** Returns empty if the codec decodes only to the payload's own class, as one that wraps root values does. */
+        private static Optional<Object> tree(Payload payload) {
+            try {
+                return Optional.of(Objects.requireNonNullElse(payload.as(Object.class), Map.of()));
+            } catch (CodecException undecodable) {
+                return Optional.empty();
+            }
         }
 
         /** Only an instance shows the names of a type id, or those that an any-getter writes. */
