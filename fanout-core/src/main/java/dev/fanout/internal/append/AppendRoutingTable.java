@@ -11,6 +11,7 @@ import dev.fanout.internal.bridge.HandlerDeclarations;
 import dev.fanout.internal.store.Appends.Route;
 import dev.fanout.internal.store.DeclarationChanges;
 import dev.fanout.internal.store.Layout;
+import dev.fanout.internal.store.PartitionFunction;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;

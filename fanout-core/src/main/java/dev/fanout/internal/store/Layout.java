@@ -151,8 +151,8 @@ public record Layout(
          */
         public static long hash(EntityRef entity, Partitioner partitioner) {
             return switch (partitioner) {
-                case ENTITY -> PartitionHash.hash(entity);
-                case TENANT -> PartitionHash.hash(entity.tenant());
+                case ENTITY -> PartitionFunction.hash(entity);
+                case TENANT -> PartitionFunction.hash(entity.tenant());
             };
         }
 

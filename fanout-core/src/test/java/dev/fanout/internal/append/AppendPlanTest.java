@@ -19,6 +19,7 @@ import dev.fanout.internal.store.Appends.NewEvent;
 import dev.fanout.internal.store.Appends.Result;
 import dev.fanout.internal.store.Appends.Route;
 import dev.fanout.internal.store.Layout;
+import dev.fanout.internal.store.PartitionFunction;
 import dev.fanout.internal.upcast.Upcasters;
 import java.nio.charset.StandardCharsets;
 import java.util.List;

@@ -8,6 +8,7 @@ import dev.fanout.StreamSpec;
 import dev.fanout.StreamSpec.Partitioner;
 import dev.fanout.internal.runtime.Randomly;
 import dev.fanout.internal.store.Layout;
+import dev.fanout.internal.store.PartitionFunction;
 import java.time.Duration;
 import java.util.Random;
 import java.util.Set;

@@ -19,15 +19,7 @@ import picocli.CommandLine.ParseResult;
 import picocli.CommandLine.UnmatchedArgumentException;
 
 /** Parses the arguments, runs the command, and turns every failure into a message and an exit code. */
-final class Cli {
-
-    private final Terminal terminal;
-    private final Map<String, String> environment;
-
-    Cli(Terminal terminal, Map<String, String> environment) {
-        this.terminal = terminal;
-        this.environment = environment;
-    }
+record Cli(Terminal terminal, Map<String, String> environment) {
 
     int run(List<String> arguments) {
         RootCommand options = new RootCommand();

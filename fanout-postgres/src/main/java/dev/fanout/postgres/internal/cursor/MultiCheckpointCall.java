@@ -28,7 +28,7 @@ import java.util.stream.IntStream;
  * Writes one checkpoint with {@code advance-new.sql}, or those of several children with {@code advance-many.sql}. Each
  * is fenced and compared separately.
  */
-final class MultiCheckpointCall {
+record MultiCheckpointCall(StoreContext storeContext, List<Checkpoint> checkpoints, Wait lockWait) {
 
     /** The outcome of one checkpoint. */
     enum Verdict {
@@ -41,16 +41,6 @@ final class MultiCheckpointCall {
     enum Wait {
         UNBOUND,
         BOUND
-    }
-
-    private final StoreContext storeContext;
-    private final List<Checkpoint> checkpoints;
-    private final Wait wait;
-
-    MultiCheckpointCall(StoreContext storeContext, List<Checkpoint> checkpoints, Wait wait) {
-        this.storeContext = storeContext;
-        this.checkpoints = checkpoints;
-        this.wait = wait;
     }
 
     private boolean isSingle() {
@@ -125,7 +115,7 @@ final class MultiCheckpointCall {
         addInts(parameters, "acknowledged", checkpoint -> checkpoint.gates().size());
         addGateRanges(parameters, "raised_from", "raised_to", Checkpoint::gates);
         addGateRanges(parameters, "passed_from", "passed_to", Checkpoint::passed);
-        parameters.set("wait_briefly", wait == Wait.BOUND);
+        parameters.set("wait_briefly", lockWait == Wait.BOUND);
         addGates(parameters, "raised_entities", "raised_versions", Checkpoint::gates);
         addGates(parameters, "passed_entities", "passed_versions", Checkpoint::passed);
     }

@@ -4,7 +4,7 @@ package dev.fanout.postgres.tests.torture;
 import dev.fanout.Event;
 import dev.fanout.Fanout;
 import dev.fanout.Outcome;
-import dev.fanout.internal.append.PartitionFunction;
+import dev.fanout.internal.store.PartitionFunction;
 import dev.fanout.internal.store.Storage;
 import dev.fanout.postgres.tests.kit.Engines;
 import dev.fanout.postgres.tests.torture.Checker.Child;

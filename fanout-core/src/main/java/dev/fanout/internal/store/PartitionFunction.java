@@ -5,7 +5,7 @@ import dev.fanout.EntityRef;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Hashes entities and tenants for partitioning.
+ * Assigns entities to partitions. Uses only tenant, type and id, so an entity has one partition in each set.
  *
  * <p>The hash is part of the stored format and can never change. It is 64-bit FNV-1a (Fowler, Noll, Vo;
  * draft-eastlake-fnv) over the UTF-8 bytes of {@code tenant NUL type NUL id}, followed by the MurmurHash3 finalizer
@@ -13,19 +13,24 @@ import java.nio.charset.StandardCharsets;
  * that is partitioned by tenant hashes only the tenant, in the same way. {@code PartitionFunctionTest} has test
  * vectors.
  */
-final class PartitionHash {
+public final class PartitionFunction {
 
     private static final long FNV_OFFSET = 0xcbf29ce484222325L;
     private static final long FNV_PRIME = 0x100000001b3L;
 
-    private PartitionHash() {}
+    private PartitionFunction() {}
+
+    /** Returns an entity's partition in the stream's current partition set. */
+    public static int partition(EntityRef entity, Layout.Stream stream) {
+        return stream.partition(entity, stream.currentSet());
+    }
 
     static long hash(String tenant) {
         return fmix64(fnv(FNV_OFFSET, tenant));
     }
 
     /** Returns an entity's 64-bit hash, which is the same in every process. */
-    static long hash(EntityRef entity) {
+    public static long hash(EntityRef entity) {
         long hash = FNV_OFFSET;
         hash = fnv(hash, entity.tenant());
         hash = fnv(hash, "\0");
