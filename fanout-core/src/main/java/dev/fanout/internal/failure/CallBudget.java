@@ -12,6 +12,8 @@ import java.time.Duration;
  * With fewer than four threads, a cooldown after each retry keeps retries to that share of the time. Beyond the reserve,
  * a retry needs an idle thread and a token. Each retry takes one token per entity, a success adds two, and a failure
  * removes all. As in TCP's slow start, a backlog of retries therefore drains at full speed once the target has recovered.
+ * A consumer's calls can take hours, so there a retry also takes an idle thread if none has started for a while. A retry that fails slowly
+ * suggests a target that hangs, and ends that until one succeeds.
  *
  * <p><b>Back-off.</b> This is a circuit breaker whose calls are the probes. After {@value #FREE_FAILURES} failures in a
  * row, the pause before the n-th further call is (n/100)² times {@code retryBackoff}, and at most ten times. With the
@@ -45,6 +47,8 @@ public final class CallBudget {
     /** Retries leave the threads free for this long after a first attempt, because another may follow. */
     private static final long CONTENTION = 60 * SECOND;
 
+    private static final long IDLE_THREAD_INTERVAL = SECOND / 4;
+
     private static final int FREE_FAILURES = 64;
     private static final int MAX_FREE_FAILURES = 1_000;
 
@@ -64,6 +68,8 @@ public final class CallBudget {
     private final Breaker otherTenants = new Breaker();
 
     private boolean otherTenantWaits;
+    private boolean lendsIdleThreads;
+    private boolean retryHung;
     private int runningRetries;
     private int retryTokens;
 
@@ -100,7 +106,21 @@ public final class CallBudget {
         if (mayBegin) {
             return Turn.FIRST_ATTEMPT;
         }
-        return mayRetry && retryTokens > 0 && now - tokensUsableFrom >= 0 ? Turn.RETRY : Turn.WAIT;
+        return mayRetry && idleThreadIn(now) <= 0 ? Turn.RETRY : Turn.WAIT;
+    }
+
+    /** Lets a retry take an idle thread without a token, while the reserved ones are busy. */
+    public void lendIdleThreads() {
+        lendsIdleThreads = true;
+    }
+
+    private long idleThreadIn(long now) {
+        if (retryTokens > 0) {
+            return tokensUsableFrom - now;
+        }
+        return lendsIdleThreads && !retryHung && runningRetries >= reserved
+                ? Math.max(tokensUsableFrom - now, retries.startedAt + IDLE_THREAD_INTERVAL - now)
+                : Long.MAX_VALUE;
     }
 
     /** After {@link Turn#WAIT}, returns the nanoseconds until time alone may change that; {@link Long#MAX_VALUE} for never. */
@@ -108,8 +128,8 @@ public final class CallBudget {
         long first = hasFirstAttempt ? firstAttemptIn(now) : Long.MAX_VALUE;
         long onReserve =
                 runningRetries >= reserved ? Long.MAX_VALUE : Math.min(cooldownUntil - now, contendedUntil - now);
-        long onTokens = retryTokens > 0 ? tokensUsableFrom - now : Long.MAX_VALUE;
-        long retry = hasRetry ? Math.max(retries.remaining(now), Math.min(onReserve, onTokens)) : Long.MAX_VALUE;
+        long retry =
+                hasRetry ? Math.max(retries.remaining(now), Math.min(onReserve, idleThreadIn(now))) : Long.MAX_VALUE;
         return Math.max(0, Math.min(first, retry));
     }
 
@@ -175,6 +195,7 @@ public final class CallBudget {
         }
         boolean failed = evidence == Evidence.FAILURE || evidence == Evidence.REJECTION;
         runningRetries--;
+        retryHung = evidence != Evidence.SUCCESS && (retryHung || (failed && now - begun >= SECOND));
         retryTokens = failed ? 0 : Math.min(maxRetryTokens, retryTokens + 2 * entities);
         if (failed && othersWait) {
             tokensUsableFrom = (tokensUsableFrom - now > 0 ? tokensUsableFrom : now) + (now - begun) * 4 / threads;
