@@ -6,6 +6,7 @@ import dev.fanout.ParkedEntity;
 import dev.fanout.Queue;
 import dev.fanout.Status;
 import dev.fanout.internal.bridge.EngineAccess;
+import dev.fanout.internal.store.StoredCauses;
 import dev.fanout.spring.boot.internal.testing.CachedContexts;
 import dev.fanout.testkit.Drained;
 import dev.fanout.testkit.TestTime;
@@ -17,6 +18,7 @@ import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionTimeoutException;
 import org.junit.jupiter.api.function.Executable;
@@ -145,7 +147,7 @@ public final class FanoutTester {
      * test ends or resets, {@link #awaitCaughtUp} then counts this handler's parked and failing events as processed, with the later
      * events of their entities. It still waits for the handler's other entities. To wait for a retry, call {@link #advanceTime}.
      *
-     * @param handler the handler's name; the failures of a queue's consumer are not seen
+     * @param handler the name of the handler, or of a queue whose job fails or is dead
      * @param timeout the maximum time to wait
      * @return the cause of the failure; with several parked entities, that of the one that was parked last
      * @throws AssertionError if the handler has not failed within the timeout, or another child lags
@@ -175,13 +177,27 @@ public final class FanoutTester {
                         .findFirst()
                         .flatMap(Status.Child::failure)
                         .map(Status.Failure::cause))
-                .or(() -> entities.reversed().stream().findFirst().map(ParkedEntity::cause));
+                .or(() -> entities.reversed().stream().findFirst().map(ParkedEntity::cause))
+                .or(() -> jobFailure(handler));
         List<String> backlog = backlog(
                 readAgain(status, failing), child -> currentFailure(child).isEmpty() && !isAmong(child, failing));
         if (cause.isEmpty()) {
             backlog.addFirst("handler '" + handler + "' has no failing or parked event");
         }
         return new Failure(cause, backlog);
+    }
+
+    private Optional<String> jobFailure(String name) {
+        if (fanout.get().inspect().queues().stream()
+                .noneMatch(one -> one.queue().equals(name))) {
+            return Optional.empty();
+        }
+        Queue queue = fanout.get().queue(name);
+        return Stream.concat(
+                        queue.failing(100).stream().flatMap(instance -> Stream.ofNullable(instance.lastFailure())),
+                        queue.allDead(1).stream().map(Queue.Dead::cause))
+                .filter(cause -> !cause.equals(StoredCauses.DEFERRED))
+                .findFirst();
     }
 
     private static Optional<String> currentFailure(Status.Child child) {

@@ -8,6 +8,7 @@ import dev.fanout.Append;
 import dev.fanout.Fanout;
 import dev.fanout.Outcome;
 import dev.fanout.UnknownChildException;
+import dev.fanout.spring.boot.FanoutConsumer;
 import dev.fanout.spring.boot.FanoutProjection;
 import dev.fanout.spring.boot.OnEvent;
 import dev.fanout.testkit.Drained;
@@ -27,7 +28,11 @@ import org.springframework.test.annotation.DirtiesContext;
 
 @Tag("long")
 @SpringBootTest(
-        classes = {ParkedFailuresTest.View.class, ParkedFailuresTest.Charge.class, ParkedFailuresTest.Application.class
+        classes = {
+            ParkedFailuresTest.View.class,
+            ParkedFailuresTest.Charge.class,
+            ParkedFailuresTest.Mails.class,
+            ParkedFailuresTest.Application.class
         },
         properties = {
             "fanout.streams.orders.entities=order",
@@ -81,6 +86,14 @@ class ParkedFailuresTest {
                 throw new IllegalStateException("cannot cancel");
             }
             DONE.add(cause);
+        }
+    }
+
+    @FanoutConsumer(queue = "mails", stream = "payments")
+    static class Mails {
+        @OnEvent("mail")
+        void send(String id) {
+            throw new IllegalStateException("no address " + id);
         }
     }
 
@@ -179,6 +192,13 @@ class ParkedFailuresTest {
         tester.advanceTime(Duration.ofMinutes(1));
 
         assertWaitFails("handler 'charge' has parked", "cannot cancel");
+    }
+
+    @Test
+    void the_failure_of_a_job_is_found_by_the_name_of_its_queue() throws Exception {
+        fanout.inTransaction(tx -> fanout.append(tx, Append.to("payment", "7").event("mail", "7")));
+
+        assertThat(tester.awaitFailure("mails")).contains("no address 7");
     }
 
     private void assertWaitFails(String... texts) {
