@@ -188,12 +188,12 @@ class RecipesTest {
     @Test
     void a_message_that_arrives_several_times_is_counted_once(TestDatabase database) {
         PaymentInbox inbox = context.getBean(PaymentInbox.class);
-        Runnable first = () -> inbox.receive("message-1", new PaymentInbox.Payment("paid", 500));
+        Runnable first = () -> inbox.receive(new PaymentInbox.Payment("message-1", "paid", 500));
 
         CompletableFuture<Void> concurrent = CompletableFuture.runAsync(first);
         first.run();
         concurrent.join();
-        inbox.receive("message-2", new PaymentInbox.Payment("paid", 30));
+        inbox.receive(new PaymentInbox.Payment("message-2", "paid", 30));
         first.run();
 
         Drained.await(fanout, TIMEOUT);

@@ -11,6 +11,7 @@ import dev.fanout.spring.boot.internal.append.EventMapping;
 import dev.fanout.spring.boot.internal.append.EventTenants;
 import java.time.Instant;
 import java.util.List;
+import java.util.UUID;
 
 /**
  * Appends events in the Spring transaction of the calling thread. A unit test can replace it with a lambda or a mock.
@@ -98,8 +99,8 @@ public interface EventAppender {
 
     /**
      * Schedules an object whose class has {@link FanoutEvent}, and replaces the tenant's timer with the same key. The
-     * annotation gives the event type, the entity and the tenant, as for a published event. The call always needs a transaction,
-     * and no Spring listener receives the object.
+     * annotation gives the event type, the entity and the tenant, as for a published event. The call needs a transaction
+     * unless it sets {@link FanoutEvent#fallbackTransaction}, and no Spring listener receives the object.
      *
      * <p>If you implement {@link dev.fanout.DeliveryContext#currentTenant}, an appender of your own must override this method and
      * {@link #cancel(String)}, whose default implementations cannot reach the context.
@@ -121,6 +122,20 @@ public interface EventAppender {
             schedule(key, dueAt, append);
             return key;
         });
+    }
+
+    /**
+     * Calls {@link #schedule(String, Instant, Object)} with a new key.
+     *
+     * @param dueAt when to append
+     * @param event the payload
+     * @return the key, for {@link #cancel(String)}
+     * @since 0.15.0
+     */
+    default String schedule(Instant dueAt, Object event) {
+        String key = UUID.randomUUID().toString();
+        schedule(key, dueAt, event);
+        return key;
     }
 
     /**

@@ -79,6 +79,15 @@ public @interface FanoutEvent {
     String tenant() default "";
 
     /**
+     * A SpEL expression on the event that yields the {@linkplain dev.fanout.Append#key(String) idempotency key}, such as {@code
+     * messageId}. A repeated publication for the same entity appends nothing, but still reaches Spring's listeners. It needs an {@link #id}.
+     *
+     * @return the expression, or empty for no key
+     * @since 0.15.0
+     */
+    String key() default "";
+
+    /**
      * Whether the event is a tombstone, which marks the entity as deleted. Give it only the id and the tenant: {@link
      * dev.fanout.Fanout#erase} then keeps it, so it still reaches its methods, which must delete the entity's data.
      *
@@ -91,7 +100,7 @@ public @interface FanoutEvent {
     boolean deleted() default false;
 
     /**
-     * Whether fanout appends the event in a transaction of its own if the publisher has no writable one on fanout's data
+     * Whether fanout appends or schedules the event in a transaction of its own if the publisher has no writable one on fanout's data
      * source. If any other transaction is active, the append follows its commit. A crash or a failed append can then leave
      * the publisher's change without its event.
      *

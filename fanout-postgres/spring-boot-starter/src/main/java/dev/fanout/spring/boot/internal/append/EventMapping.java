@@ -52,19 +52,24 @@ public final class EventMapping {
     private final StandardEvaluationContext scope = new StandardEvaluationContext();
     private final @Nullable Expression id;
     private final @Nullable Expression tenant;
+    private final @Nullable Expression key;
 
     /** Parses the annotation of a concrete class, and throws if one of its expressions is invalid. */
     public EventMapping(Class<?> eventClass, EventTenants tenants) {
         this(eventClass, tenants, true);
     }
 
-    /** Without {@code publishes}, the class may lack the property that names its tenant. */
+    /** Without {@code publishes}, the class may lack the properties that name its tenant and its key. */
     public EventMapping(Class<?> eventClass, EventTenants tenants, boolean publishes) {
         this.eventClass = eventClass;
         this.tenants = tenants;
         this.annotation = Objects.requireNonNull(annotationOf(eventClass));
         this.id = annotation.id().isEmpty() ? null : parse("id", annotation.id(), true);
         this.tenant = annotation.tenant().isEmpty() ? null : parse("tenant", annotation.tenant(), publishes);
+        this.key = annotation.key().isEmpty() ? null : parse("key", annotation.key(), publishes);
+        if (key != null && id == null) {
+            throw invalid("a key applies to one entity, and without an id each event is its own. Set id too", null);
+        }
         scope.setBeanResolver((on, name) -> new BeanFactoryResolver(tenants.beans.obtain()).resolve(on, name));
         tenants.register(eventClass.getName(), annotation);
     }
@@ -115,6 +120,7 @@ public final class EventMapping {
             if (tenant == null && id != null && tenants.maySplit(append.entity())) {
                 append = EngineAccess.withContextTenant(append);
             }
+            append = key == null ? append : append.key(evaluate("key", key, event));
             return annotation.deleted()
                     ? append.deleted(annotation.type(), event)
                     : append.event(annotation.type(), event);
@@ -188,6 +194,9 @@ public final class EventMapping {
         }
         if (value == null && attribute.equals("tenant")) {
             throw invalid(what + " is null. Give the event a tenant, or end the expression with ?: 'default'", null);
+        }
+        if (value == null && attribute.equals("key")) {
+            throw invalid(what + " is null. Give each event a key", null);
         }
         return switch (value) {
             case null ->

@@ -92,7 +92,7 @@ public final class PublishedEventListener implements GenericApplicationListener 
             Append append = mapping.toAppend(payload);
             EventAppender target = appender.get();
             if (mapping.hasFallbackTransaction() && !canJoin()) {
-                afterAnyCommit(() -> TransactionalEventAppender.appendAlone(target, append));
+                afterAnyCommit(() -> TransactionalEventAppender.alone(() -> target.append(append)));
             } else if (!(target instanceof TransactionalEventAppender own && own.defer(append))) {
                 target.append(append);
             }
@@ -135,7 +135,7 @@ public final class PublishedEventListener implements GenericApplicationListener 
     }
 
     /** Runs the append when Spring would call a listener with {@code fallbackExecution}, and so never after a rollback. */
-    private static void afterAnyCommit(Runnable append) {
+    static void afterAnyCommit(Runnable append) {
         if (!TransactionSynchronizationManager.isSynchronizationActive()
                 || !TransactionSynchronizationManager.isActualTransactionActive()) {
             append.run();
