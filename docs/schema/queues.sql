@@ -192,6 +192,8 @@ create table fanout.queue_held (
     scheduled_due_at  timestamp with time zone,
     uncounted_attempt integer,
     claimed_ahead     boolean,
+    progress_done     bigint,
+    progress_total    bigint,
     PRIMARY KEY (instance, no),
     FOREIGN KEY (entity_no, tenant) REFERENCES fanout.entity(no, tenant),
     FOREIGN KEY (instance, tenant) REFERENCES fanout.queue_instance(no, tenant) ON DELETE CASCADE,

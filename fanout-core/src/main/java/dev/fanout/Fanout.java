@@ -27,6 +27,7 @@ import dev.fanout.internal.call.DeliveryScope;
 import dev.fanout.internal.call.HandlerCall;
 import dev.fanout.internal.call.HandlerEntry;
 import dev.fanout.internal.cluster.FilterRollout;
+import dev.fanout.internal.consumer.ItemCall;
 import dev.fanout.internal.engine.Engine;
 import dev.fanout.internal.handler.TombstonePayloads;
 import dev.fanout.internal.lag.RenamedChildProblems;
@@ -297,6 +298,22 @@ public final class Fanout<T> implements AutoCloseable {
     public void schedule(T tx, String key, Instant dueAt, Append append) {
         List<Append> batch = List.of(Objects.requireNonNull(append, "append"));
         new TimerScheduler<>(engine).schedule(tx, key, dueAt, append, () -> plan(tx, batch));
+    }
+
+    /**
+     * Acknowledges a queue's item in the handler's own transaction, so that the job's writes and appends commit exactly once. Call it
+     * last, then commit and return {@link Outcome#applied()}. If it throws, roll back. The commit becomes synchronous.
+     *
+     * @param tx the handler's open transaction
+     * @param item the item that a {@linkplain Queue#consume consumer} has passed to the running handler
+     * @throws AppendRefusedException if {@code tx} is read-only, on another database or above READ COMMITTED, or its role may not
+     *     change fanout's queues. The transaction is unchanged then
+     * @throws FanoutException if the lease is lost, or the call has noticed an interrupt
+     * @throws IllegalArgumentException if no consumer is handling the item
+     * @since 0.15.0
+     */
+    public void acknowledge(T tx, Queue.Item item) {
+        ItemCall.of(Objects.requireNonNull(item, "item")).acknowledge(Objects.requireNonNull(tx, "tx"));
     }
 
     /**

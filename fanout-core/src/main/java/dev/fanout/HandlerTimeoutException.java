@@ -5,8 +5,8 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Indicates that a projection or filter function exceeded {@link ChildSpec#timeout()} or {@link
- * Settings#handlerTimeout()} and was interrupted.
+ * Indicates that a projection, job or filter function exceeded {@link ChildSpec#timeout()}, {@link ConsumerSpec#timeout()} or
+ * {@link Settings#handlerTimeout()} and was interrupted.
  */
 public final class HandlerTimeoutException extends FanoutException {
 
@@ -23,10 +23,10 @@ public final class HandlerTimeoutException extends FanoutException {
      */
     public HandlerTimeoutException(Duration timeout, @Nullable Throwable cause) {
         super(
-                "a projection or a filter did not return within " + timeout
+                "a call did not return within " + timeout
                         + " and was interrupted; the call counts as failed:"
-                        + " give its client a shorter timeout of its own, or raise Settings.handlerTimeout,"
-                        + " or the timeout of its @FanoutHandler, @FanoutProjection or ChildSpec, which overrides that",
+                        + " give its client a shorter timeout of its own, or raise the timeout of its annotation,"
+                        + " ChildSpec or ConsumerSpec. Except for a job, that overrides Settings.handlerTimeout",
                 cause);
         this.timeout = timeout;
     }

@@ -87,6 +87,46 @@ public interface Queue {
          * @return 1 or more; above 1, an earlier attempt may have taken effect
          */
         int attempt();
+
+        /**
+         * Returns the job's progress. An attempt starts with what the earlier ones have stored, so that a long job can resume.
+         *
+         * @return the last report, or zeros
+         * @since 0.15.0
+         */
+        default Progress progress() {
+            return new Progress(0, 0);
+        }
+
+        /**
+         * Reports work that is durable. Any thread may call this, and it never blocks. A consumer stores the newest value within two
+         * seconds, and at a failure or a shutdown. A manual claim stores it when it extends, releases or fails the item.
+         *
+         * <p>A report in a {@code @Transactional} job's own transaction counts only once that has committed.
+         *
+         * @param done the finished units of work, such as pages
+         * @param total all units, or 0 if that is unknown
+         * @throws IllegalArgumentException if a number is negative
+         * @since 0.15.0
+         */
+        default void progress(long done, long total) {}
+    }
+
+    /**
+     * How far a job has come.
+     *
+     * @param done the finished units of work
+     * @param total all units, or 0 if that is unknown
+     * @since 0.15.0
+     */
+    record Progress(long done, long total) {
+
+        /** Refuses negative numbers. */
+        public Progress {
+            if (done < 0 || total < 0) {
+                throw new IllegalArgumentException("progress " + done + " of " + total + "; use zero or more");
+            }
+        }
     }
 
     /**

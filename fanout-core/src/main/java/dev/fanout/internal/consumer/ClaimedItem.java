@@ -4,6 +4,7 @@ package dev.fanout.internal.consumer;
 import dev.fanout.Event;
 import dev.fanout.FanoutException;
 import dev.fanout.Queue.Item;
+import dev.fanout.Queue.Progress;
 import dev.fanout.internal.log.WithdrawnEvents;
 import dev.fanout.internal.store.Claims.Claim;
 import dev.fanout.internal.store.Claims.InstanceQueue;
@@ -16,7 +17,12 @@ import java.util.List;
  * @param queue the name of the queue that it was claimed from
  * @param instanceQueue the instance queue that holds it
  */
-record ClaimedItem(String queue, InstanceQueue instanceQueue, Claim claim, Event event) implements Item {
+record ClaimedItem(String queue, InstanceQueue instanceQueue, Claim claim, Event event, ItemCall call)
+        implements Item, ItemCall.Source {
+
+    ClaimedItem(String queue, InstanceQueue instanceQueue, Claim claim, Event event) {
+        this(queue, instanceQueue, claim, event, new ItemCall(claim));
+    }
 
     @Override
     public String tenant() {
@@ -33,6 +39,16 @@ record ClaimedItem(String queue, InstanceQueue instanceQueue, Claim claim, Event
         return claim.attempt();
     }
 
+    @Override
+    public Progress progress() {
+        return call.progress();
+    }
+
+    @Override
+    public void progress(long done, long total) {
+        call.report(new Progress(done, total));
+    }
+
     /** Returns items as their instances receive them: with a deletion in place of a withdrawn document. */
     static List<Item> received(List<ClaimedItem> items, WithdrawnEvents documents) {
         return List.copyOf(documents.replace(
@@ -40,7 +56,7 @@ record ClaimedItem(String queue, InstanceQueue instanceQueue, Claim claim, Event
     }
 
     ClaimedItem with(Event other) {
-        return new ClaimedItem(queue, instanceQueue, claim, other);
+        return new ClaimedItem(queue, instanceQueue, claim, other, call);
     }
 
     /** Returns an item that the application has handed back, or refuses one that is not from this queue. */

@@ -110,7 +110,8 @@ public final class DeclaredInstances implements Worker {
             }
             return spec.handler().handle(item);
         };
-        return new ConsumerSpec(handler, spec.concurrency(), spec.lease(), spec.tenant(), spec.instance());
+        return new ConsumerSpec(
+                handler, spec.concurrency(), spec.lease(), spec.tenant(), spec.instance(), spec.timeout());
     }
 
     /** Registers the instances that the tenants of some records lack. */

@@ -64,7 +64,8 @@ public record DeliveryInterceptorDecorator(
     }
 
     private static ConsumerSpec withHandler(ConsumerSpec spec, ConsumerSpec.Handler handler) {
-        return new ConsumerSpec(handler, spec.concurrency(), spec.lease(), spec.tenant(), spec.instance());
+        return new ConsumerSpec(
+                handler, spec.concurrency(), spec.lease(), spec.tenant(), spec.instance(), spec.timeout());
     }
 
     private Projection wrap(Projection target) {

@@ -33,6 +33,7 @@ public final class MemoryTransaction implements AutoCloseable {
     final OutboxTable.OutboxWrites outbox = new OutboxTable.OutboxWrites();
     final ApplicationTable.ApplicationWrites rows = new ApplicationTable.ApplicationWrites();
     final Map<Timers.Key, Optional<TimerTable.TimerRow>> timers = new LinkedHashMap<>();
+    final List<Runnable> acknowledgements = new ArrayList<>();
     final List<Runnable> problemWrites = new ArrayList<>();
     final Set<Integer> notifications = new LinkedHashSet<>();
 
@@ -80,6 +81,7 @@ public final class MemoryTransaction implements AutoCloseable {
 
     private boolean write(Runnable checkpoint) {
         checkpoint.run();
+        acknowledgements.forEach(Runnable::run);
         database.entities.commit(entities);
         database.outbox.commit(outbox);
         database.rows.commit(rows);

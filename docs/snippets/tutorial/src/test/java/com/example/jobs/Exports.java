@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package com.example.jobs;
 
+import dev.fanout.Queue;
 import dev.fanout.spring.boot.FanoutConsumer;
 import dev.fanout.spring.boot.FanoutEvent;
 import java.io.IOException;
@@ -10,10 +11,10 @@ import org.springframework.stereotype.Component;
 @Component
 class Exports {
     @FanoutEvent(type = "export.requested", entity = "export", id = "id")
-    record Requested(String id) {}
+    record Requested(String id, int pages) {}
 
     interface Exporter {
-        void write(String id) throws IOException, InterruptedException;
+        void write(String id, long page) throws IOException, InterruptedException;
     }
 
     private final Exporter exporter;
@@ -23,8 +24,11 @@ class Exports {
     }
 
     @FanoutConsumer("exports")
-    void run(Requested export) throws IOException, InterruptedException {
-        exporter.write(export.id());
+    void run(Requested export, Queue.Item item) throws IOException, InterruptedException {
+        for (long page = item.progress().done(); page < export.pages(); page++) {
+            exporter.write(export.id(), page);
+            item.progress(page + 1, export.pages());
+        }
     }
 }
 // end

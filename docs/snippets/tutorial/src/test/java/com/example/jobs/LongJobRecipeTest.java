@@ -58,9 +58,9 @@ class LongJobRecipeTest {
         try (var first = start();
                 var second = start()) {
             try {
-                publish(first, new Exports.Requested("long"));
+                publish(first, new Exports.Requested("long", 1));
                 await().atMost(PATIENCE).until(() -> started.contains("long"));
-                publish(second, new Exports.Requested("short"));
+                publish(second, new Exports.Requested("short", 1));
                 await().atMost(PATIENCE).until(() -> finished.contains("short"));
 
                 await().during(LEASE.plusSeconds(5))
@@ -77,7 +77,7 @@ class LongJobRecipeTest {
     void a_job_with_a_bug_is_retried_until_the_fix_unless_max_attempts_ends_it() {
         try (var application = start(WithLimit.class)) {
             Fanout<?> fanout = application.getBean(Fanout.class);
-            publish(application, new Exports.Requested("bug"));
+            publish(application, new Exports.Requested("bug", 1));
 
             await().atMost(PATIENCE)
                     .until(() -> !fanout.queue("limited").allDead(10).isEmpty()
@@ -94,7 +94,7 @@ class LongJobRecipeTest {
     void several_jobs_that_fail_while_none_succeeds_stay_alive() {
         try (var application = application().run("--fanout.retry-backoff=20ms", "--fanout.retry-backoff-cap=100ms")) {
             Queue jobs = application.getBean(Fanout.class).queue("exports");
-            publish(application, new Exports.Requested("bug"), new Exports.Requested("bug-2"));
+            publish(application, new Exports.Requested("bug", 1), new Exports.Requested("bug-2", 1));
 
             await().atMost(PATIENCE).until(() -> started.size() > 30);
             assertThat(jobs.allDead(10)).isEmpty();
@@ -108,7 +108,7 @@ class LongJobRecipeTest {
     void a_job_that_outlasts_the_shutdown_starts_again_after_a_restart() {
         try {
             try (var application = start()) {
-                publish(application, new Exports.Requested("long"));
+                publish(application, new Exports.Requested("long", 1));
                 await().atMost(PATIENCE).until(() -> started.contains("long"));
             }
             try (var restarted = start()) {
@@ -147,7 +147,7 @@ class LongJobRecipeTest {
     }
 
     private SpringApplicationBuilder application() {
-        Exports.Exporter exporter = this::export;
+        Exports.Exporter exporter = (id, _) -> export(id);
         return Applications.of(database, Exports.class)
                 .initializers(starting -> starting.getBeanFactory().registerSingleton("exporter", exporter));
     }

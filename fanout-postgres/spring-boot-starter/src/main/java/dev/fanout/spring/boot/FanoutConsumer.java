@@ -27,8 +27,9 @@ import org.springframework.stereotype.Component;
  * <p>On a class, which it makes a component, or on a {@code @Bean} method, it declares the bean as the consumer. That bean either
  * has {@link OnEvent} methods or implements {@link dev.fanout.ConsumerSpec.Handler}.
  *
- * <p>A consumer handles each item at least once, outside any transaction of the engine. It starts and stops with the application
- * context, and does not run in append-only mode.
+ * <p>A consumer handles each item at least once. A {@code @Transactional} method's transaction also {@linkplain
+ * dev.fanout.Fanout#acknowledge acknowledges} the item, and so commits exactly once. That needs a Spring proxy that is neither frozen nor
+ * opaque. A consumer starts and stops with the application context, and does not run in append-only mode.
  *
  * <p>By default the starter gives each tenant a FIFO instance that receives the bean's event types. To consume instances that
  * the application registers, set {@link #instance()} to {@link #ALL_INSTANCES}.
@@ -226,4 +227,13 @@ public @interface FanoutConsumer {
      * @return a duration of at most one day
      */
     String lease() default "30s";
+
+    /**
+     * How long a call may take. fanout then interrupts it, and counts a failure.
+     *
+     * @return a duration such as {@code 10m}, or empty for no limit
+     * @see dev.fanout.ConsumerSpec#timeout(java.time.Duration)
+     * @since 0.15.0
+     */
+    String timeout() default "";
 }

@@ -27,9 +27,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.Set;
+import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.IntFunction;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -73,7 +75,15 @@ final class JobCluster implements AutoCloseable {
     final Queue queue;
 
     Function<Job, Duration> callTime = _ -> Duration.ofMillis(1);
+
+    /** Spends a call's time. The predicate sleeps, and returns false if the process was killed meanwhile. */
+    BiConsumer<Queue.Item, Predicate<Duration>> work =
+            (item, sleep) -> sleep.test(callTime.apply(Job.of(item.event())));
+
     Function<Queue.Item, Outcome> outcome = _ -> Outcome.applied();
+
+    /** A long job has the items behind it released again and again, which uses up their attempts. */
+    boolean hasLongJobs;
 
     /** The highest number of running calls and manually claimed jobs. */
     int peak;
@@ -165,6 +175,10 @@ final class JobCluster implements AutoCloseable {
         return items.size();
     }
 
+    MemoryTransaction begin() {
+        return database.begin();
+    }
+
     void pass(Duration time) {
         scheduler.await(world, time.toNanos(), () -> false);
     }
@@ -230,7 +244,7 @@ final class JobCluster implements AutoCloseable {
         }
     }
 
-    private void expect(boolean holds, String violation) {
+    void expect(boolean holds, String violation) {
         if (!holds) {
             violations.add(violation);
         }
@@ -301,11 +315,14 @@ final class JobCluster implements AutoCloseable {
             calls.add(new Call(job, item.attempt(), this));
             checkStart(job);
             expect(
-                    item.attempt() <= DOCUMENTED_ATTEMPTS || had > 1,
+                    hasLongJobs || item.attempt() <= DOCUMENTED_ATTEMPTS || had > 1,
                     job + " has attempt " + item.attempt() + " in its first turn");
             running.put(job.entity(), this);
             checkLimit();
-            process.sleep(callTime.apply(job).toNanos());
+            work.accept(item, time -> {
+                process.sleep(time.toNanos());
+                return !process.isKilled();
+            });
             if (process.isKilled()) {
                 return Outcome.applied();
             }

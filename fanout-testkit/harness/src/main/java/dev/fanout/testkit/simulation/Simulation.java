@@ -161,6 +161,7 @@ public final class Simulation {
         DiscardPhase.runIfSelected(options.seed(), context);
         AttemptLimitPhase.runIfSelected(options.seed(), context);
         ClaimAheadPhase.runIfSelected(options.seed(), context);
+        JobPhase.runIfSelected(options.seed(), context);
         SchedulePhase.runIfSelected(options.seed(), context);
         JoinPhase.runIfSelected(options, context);
         InclusionPhase.runIfSelected(options, context);

@@ -82,9 +82,7 @@ public final class TransactionTracker implements BeanPostProcessor, EnvironmentA
 
             @Override
             public void beforeCommit(TransactionExecution transaction) {
-                if (AppendCollector.isOpen()) {
-                    ifNew(transaction, LiveTransaction::checkCollectedAtCommit);
-                }
+                ifNew(transaction, LiveTransaction::beforeManagerCommits);
             }
         });
     }

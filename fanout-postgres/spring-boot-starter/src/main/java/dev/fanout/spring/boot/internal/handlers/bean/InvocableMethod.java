@@ -412,7 +412,8 @@ public final class InvocableMethod {
 
     /** Calls a scheduled method. */
     public void run(Object instance, Instant dueAt) throws Exception {
-        invoke(instance, parameters.isEmpty() ? new Object[0] : new Object[] {dueAt});
+        Object[] arguments = parameters.isEmpty() ? new Object[0] : new Object[] {dueAt};
+        var _ = ProxyEntry.call(instance, () -> Optional.ofNullable(invoke(instance, arguments)));
     }
 
     /** Calls a subscriber's gap method. */

@@ -2,9 +2,11 @@
 package dev.fanout.spring.boot.internal.handlers.bean;
 
 import dev.fanout.internal.call.HandlerEntry;
+import dev.fanout.spring.boot.internal.append.JobTransaction;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.aopalliance.intercept.MethodInterceptor;
+import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.ProxyMethodInvocation;
 import org.springframework.aop.framework.Advised;
@@ -15,13 +17,16 @@ import org.springframework.aop.target.EmptyTargetSource;
  * or create a scoped bean. The exception does not show that, because the method may call another proxy.
  *
  * <p>The proxy gets a first and a last interceptor, which ignore the application's own calls. The first moves the call's flag
- * from the thread to the invocation, because other advice may proceed on another thread. The last sets the flag.
- * A frozen or opaque proxy takes no interceptor, so a failure of its advice counts as an attempt.
+ * from the thread to the invocation, because other advice may proceed on another thread. The last sets the flag, and runs
+ * the advice of {@link JobTransaction}. A frozen or opaque proxy takes no interceptor, so a failure of its advice counts as an attempt,
+ * and its jobs run at least once.
  */
 public final class ProxyEntry {
 
     private static final String FLAG = ProxyEntry.class.getName();
-    private static final ThreadLocal<@Nullable AtomicBoolean> STARTING = new ThreadLocal<>();
+    private static final ThreadLocal<@Nullable Entry> STARTING = new ThreadLocal<>();
+
+    private record Entry(AtomicBoolean entered, MethodInterceptor advice) {}
 
     private static final MethodInterceptor FIRST = invocation -> {
         ((ProxyMethodInvocation) invocation).setUserAttribute(FLAG, STARTING.get());
@@ -30,12 +35,14 @@ public final class ProxyEntry {
     };
 
     private static final MethodInterceptor LAST = invocation -> {
-        if (!(((ProxyMethodInvocation) invocation).getUserAttribute(FLAG) instanceof AtomicBoolean entered)) {
+        if (!(((ProxyMethodInvocation) invocation).getUserAttribute(FLAG) instanceof Entry entry)) {
             return invocation.proceed();
         }
-        entered.set(true);
+        entry.entered().set(true);
         // The target of a scoped proxy can be a proxy too.
-        return call(invocation.getThis(), () -> Optional.ofNullable(invocation.proceed()))
+        return call(
+                        invocation.getThis(),
+                        () -> Optional.ofNullable(entry.advice().invoke(invocation)))
                 .orElse(null);
     };
 
@@ -52,7 +59,7 @@ public final class ProxyEntry {
             return call.run();
         }
         AtomicBoolean entered = new AtomicBoolean();
-        STARTING.set(entered);
+        STARTING.set(new Entry(entered, JobTransaction.advice().orElse(MethodInvocation::proceed)));
         try {
             return call.run();
         } catch (Throwable failure) {

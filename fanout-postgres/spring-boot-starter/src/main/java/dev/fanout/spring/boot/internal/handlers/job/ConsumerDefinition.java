@@ -11,6 +11,7 @@ import dev.fanout.InstanceSpec;
 import dev.fanout.Outcome;
 import dev.fanout.internal.handler.DeferredItemException;
 import dev.fanout.spring.boot.FanoutConsumer;
+import dev.fanout.spring.boot.internal.append.JobTransaction;
 import dev.fanout.spring.boot.internal.handlers.bean.BeanErasures;
 import dev.fanout.spring.boot.internal.handlers.bean.ChildAttributes;
 import dev.fanout.spring.boot.internal.handlers.bean.DeclaredBean;
@@ -327,9 +328,17 @@ public record ConsumerDefinition(
     }
 
     public ConsumerSpec consumer(Fanout<?> fanout, BeanErasures erasures) {
-        ConsumerSpec consumer = ConsumerSpec.of(handler(fanout, erasures))
+        ConsumerSpec.Handler handler = handler(fanout, erasures);
+        JobTransaction transaction = new JobTransaction(bean.factory());
+        ConsumerSpec unlimited = ConsumerSpec.of(item -> transaction.run(() -> handler.handle(item)))
                 .concurrency(concurrency)
                 .lease(lease);
+        ConsumerSpec consumer = bean.attribute(
+                "timeout",
+                annotation.timeout(),
+                text -> text.isEmpty()
+                        ? unlimited
+                        : unlimited.timeout(DeclaredBean.duration(bean.toString(), "timeout", text)));
         if (instance == null || tenants == Tenants.ALL) {
             return consumer;
         }

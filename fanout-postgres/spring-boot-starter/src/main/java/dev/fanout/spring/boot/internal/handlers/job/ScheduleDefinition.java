@@ -5,6 +5,7 @@ import dev.fanout.ChildSpec;
 import dev.fanout.ConsumerSpec;
 import dev.fanout.internal.schedule.Schedule;
 import dev.fanout.spring.boot.FanoutScheduled;
+import dev.fanout.spring.boot.internal.append.JobTransaction;
 import dev.fanout.spring.boot.internal.handlers.bean.DeclaredBean;
 import dev.fanout.spring.boot.internal.handlers.bean.EventRoutes;
 import dev.fanout.spring.boot.internal.handlers.bean.InvocableMethod;
@@ -61,6 +62,15 @@ public record ScheduleDefinition(
     public Schedule resolve() {
         Object target = bean.instance();
         InvocableMethod invocable = method.invocableOn(bean, target);
-        return new Schedule(name, times.cron() != null, times::next, lease, dueAt -> invocable.run(target, dueAt));
+        JobTransaction transaction = new JobTransaction(bean.factory());
+        return new Schedule(
+                name,
+                times.cron() != null,
+                times::next,
+                lease,
+                dueAt -> transaction.run(() -> {
+                    invocable.run(target, dueAt);
+                    return dueAt;
+                }));
     }
 }
