@@ -77,8 +77,9 @@ final class JobCluster implements AutoCloseable {
     Function<Job, Duration> callTime = _ -> Duration.ofMillis(1);
 
     /** Spends a call's time. The predicate sleeps, and returns false if the process was killed meanwhile. */
-    BiConsumer<Queue.Item, Predicate<Duration>> work =
-            (item, sleep) -> sleep.test(callTime.apply(Job.of(item.event())));
+    BiConsumer<Queue.Item, Predicate<Duration>> work = (item, sleep) -> {
+        boolean _ = sleep.test(callTime.apply(Job.of(item.event())));
+    };
 
     Function<Queue.Item, Outcome> outcome = _ -> Outcome.applied();
 
