@@ -13,7 +13,7 @@ import java.time.Duration;
  * a retry needs an idle thread and a token. Each retry takes one token per entity, a success adds two, and a failure
  * removes all. As in TCP's slow start, a backlog of retries therefore drains at full speed once the target has recovered.
  * A consumer's calls can take hours, so there a retry also takes an idle thread if none has started for a while. A retry that fails slowly
- * suggests a target that hangs, and ends that until one succeeds.
+ * suggests a target that hangs, and makes that a minute until one succeeds.
  *
  * <p><b>Back-off.</b> This is a circuit breaker whose calls are the probes. After {@value #FREE_FAILURES} failures in a
  * row, the pause before the n-th further call is (n/100)² times {@code retryBackoff}, and at most ten times. With the
@@ -118,8 +118,9 @@ public final class CallBudget {
         if (retryTokens > 0) {
             return tokensUsableFrom - now;
         }
-        return lendsIdleThreads && !retryHung && runningRetries >= reserved
-                ? Math.max(tokensUsableFrom - now, retries.startedAt + IDLE_THREAD_INTERVAL - now)
+        long interval = retryHung ? CONTENTION : IDLE_THREAD_INTERVAL;
+        return lendsIdleThreads && runningRetries >= reserved
+                ? Math.max(tokensUsableFrom - now, retries.startedAt + interval - now)
                 : Long.MAX_VALUE;
     }
 

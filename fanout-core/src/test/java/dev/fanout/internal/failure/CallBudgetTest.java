@@ -26,4 +26,20 @@ class CallBudgetTest {
         assertThat(budget.next(false, true, 2 * MINUTE)).isEqualTo(Turn.RETRY);
         assertThat(budget.next(true, true, 2 * MINUTE)).isEqualTo(Turn.FIRST_ATTEMPT);
     }
+
+    @Test
+    void a_retry_takes_an_idle_thread_beside_long_ones_but_rarely_after_one_has_hung() {
+        long second = Duration.ofSeconds(1).toNanos();
+        CallBudget lending = new CallBudget(8, Settings.defaults(), 0);
+        lending.lendIdleThreads();
+        lending.started(Turn.RETRY, 1, 0);
+        lending.started(Turn.RETRY, 1, 0);
+
+        assertThat(lending.next(false, true, 1)).isEqualTo(Turn.WAIT);
+        assertThat(lending.next(true, true, second)).isEqualTo(Turn.FIRST_ATTEMPT);
+        assertThat(lending.next(false, true, second)).isEqualTo(Turn.RETRY);
+        lending.started(Turn.RETRY, 1, second);
+        lending.ended(Turn.RETRY, 1, Evidence.FAILURE, false, second, 3 * second);
+        assertThat(lending.nextTurnIn(false, true, 3 * second)).isEqualTo(58 * second);
+    }
 }
