@@ -306,7 +306,7 @@ public final class Fanout<T> implements AutoCloseable {
      *
      * @param tx the handler's open transaction
      * @param item the item that a {@linkplain Queue#consume consumer} has passed to the running handler
-     * @throws AppendRefusedException if {@code tx} is read-only, on another database or above READ COMMITTED, or its role may not
+     * @throws AppendRefusedException if {@code tx} is read-only, aborted, on another database or above READ COMMITTED, or its role may not
      *     change fanout's queues. The transaction is unchanged then
      * @throws FanoutException if the lease is lost, or the call has noticed an interrupt
      * @throws IllegalArgumentException if no consumer is handling the item

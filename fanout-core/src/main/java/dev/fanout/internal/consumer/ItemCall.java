@@ -105,17 +105,15 @@ public final class ItemCall {
 
     /** Implements {@link dev.fanout.Fanout#acknowledge}. */
     public void acknowledge(Object tx) {
-        if (CallThread.hasNoticed()) {
-            throw new FanoutException("the job was interrupted, so its transaction must roll back");
-        }
         boolean owned = false;
         try {
-            owned = Objects.requireNonNull(leases).acknowledge(this, tx);
+            owned = Objects.requireNonNull(leases).acknowledge(this, tx) && !CallThread.hasNoticed();
         } finally {
             state = owned ? State.COMMITTING : State.OPEN;
         }
         if (!owned) {
-            throw new FanoutException("the job has lost its lease, so its transaction must roll back");
+            throw new FanoutException(
+                    "the job has lost its lease or was interrupted, so its transaction must roll back");
         }
     }
 

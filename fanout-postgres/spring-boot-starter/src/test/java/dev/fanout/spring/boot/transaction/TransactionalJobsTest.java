@@ -40,6 +40,7 @@ import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.context.ApplicationEventPublisher;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Primary;
+import org.springframework.dao.DataAccessException;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.orm.jpa.JpaTransactionManager;
 import org.springframework.orm.jpa.LocalContainerEntityManagerFactoryBean;
@@ -151,12 +152,25 @@ class TransactionalJobsTest {
         }
     }
 
+    static class Repeated extends Base {
+        @Transactional
+        @FanoutConsumer("payments")
+        public void run(Requested event) {
+            try {
+                jdbc.update("insert into paid values (1 / 0)");
+            } catch (DataAccessException expected) {
+                calls.add("caught");
+            }
+        }
+    }
+
     static Stream<Arguments> jobs() {
         return Stream.of(
                 Arguments.of(Job.class, "immediate", "items 0"),
                 Arguments.of(Job.class, "at-commit", "items 0"),
                 Arguments.of(AnnotatedBean.class, "immediate", "items 0"),
                 Arguments.of(StrictIsolation.class, "immediate", "items 1"),
+                Arguments.of(Repeated.class, "immediate", "caught"),
                 Arguments.of(ReadOnly.class, "immediate", "items 1"),
                 Arguments.of(OtherRole.class, "immediate", "items 1"));
     }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.fanout.ChildSpec;
+import dev.fanout.Outcome;
 import dev.fanout.StartRefusedException;
 import dev.fanout.spring.boot.FanoutConsumer;
 import dev.fanout.spring.boot.FanoutEvent;
@@ -47,6 +48,7 @@ class AttributeSpellingsTest {
             "instance",
             "name",
             "onGap",
+            "key",
             "queue",
             "renamedFrom",
             "stream",
@@ -82,6 +84,7 @@ class AttributeSpellingsTest {
             concurrency = "${concurrency:1}",
             inFlight = "${inFlight:}",
             maxAttempts = "${maxAttempts:}",
+            timeout = "${timeout:}",
             lease = "${lease:30s}")
     static class Jobs {
         @OnEvent
@@ -187,6 +190,7 @@ class AttributeSpellingsTest {
                     settings(queue),
                     jobs.concurrency(),
                     jobs.lease(),
+                    String.valueOf(jobs.withOptions(_ -> Outcome.applied()).timeout()),
                     jobs.instance().inFlight());
         }
         if (annotation == FanoutProjection.class) {

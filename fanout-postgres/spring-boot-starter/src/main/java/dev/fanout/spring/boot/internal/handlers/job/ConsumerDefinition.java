@@ -327,18 +327,18 @@ public record ConsumerDefinition(
         };
     }
 
+    public ConsumerSpec withOptions(ConsumerSpec.Handler handler) {
+        ConsumerSpec spec = ConsumerSpec.of(handler).concurrency(concurrency).lease(lease);
+        return bean.attribute(
+                "timeout",
+                annotation.timeout(),
+                text -> text.isEmpty() ? spec : spec.timeout(DeclaredBean.duration(bean.toString(), "timeout", text)));
+    }
+
     public ConsumerSpec consumer(Fanout<?> fanout, BeanErasures erasures) {
         ConsumerSpec.Handler handler = handler(fanout, erasures);
         JobTransaction transaction = new JobTransaction(bean.factory());
-        ConsumerSpec unlimited = ConsumerSpec.of(item -> transaction.run(() -> handler.handle(item)))
-                .concurrency(concurrency)
-                .lease(lease);
-        ConsumerSpec consumer = bean.attribute(
-                "timeout",
-                annotation.timeout(),
-                text -> text.isEmpty()
-                        ? unlimited
-                        : unlimited.timeout(DeclaredBean.duration(bean.toString(), "timeout", text)));
+        ConsumerSpec consumer = withOptions(item -> transaction.run(() -> handler.handle(item)));
         if (instance == null || tenants == Tenants.ALL) {
             return consumer;
         }
