@@ -103,6 +103,7 @@ class SourcesTest {
                         "dev.fanout.postgres.internal.jdbc.DirectConnections",
                         "dev.fanout.postgres.internal.jdbc.SchemaName",
                         "dev.fanout.postgres.internal.schema.HostedMigration",
+                        "dev.fanout.internal.consumer.ItemCall",
                         "dev.fanout.internal.json.PropertyNames",
                         "dev.fanout.internal.runtime.SanitizingLogger",
                         "dev.fanout.internal.runtime.Throwables",
