@@ -73,7 +73,7 @@ public final class PeriodicWorker extends ForwardingWorker {
     @Override
     public NextStep step() throws Exception {
         String topic = work.topic();
-        if (topic == null || !partition.isHeld()) {
+        if (topic == null || !holdsLease()) {
             return deliverAndStep();
         }
         boolean due = partition.now() - dueAt >= 0 || (failures == 0 && expected.get());
@@ -86,7 +86,7 @@ public final class PeriodicWorker extends ForwardingWorker {
 
     private NextStep deliverAndStep() throws Exception {
         NextStep next = delivery.step();
-        if (!partition.isHeld()) {
+        if (!holdsLease()) {
             return next;
         }
         if (partition.now() - stepDueAt >= 0) {
@@ -99,7 +99,7 @@ public final class PeriodicWorker extends ForwardingWorker {
     private void poll(String topic) {
         boolean announced = expected.getAndSet(false);
         // The lease can end during the probe. The poll then stays due.
-        if (!announced && !(probe(topic) && partition.isHeld())) {
+        if (!announced && !(probe(topic) && holdsLease())) {
             return;
         }
         boolean busy = partition.now() - busyUntil < 0;
@@ -141,6 +141,10 @@ public final class PeriodicWorker extends ForwardingWorker {
                 new CallWatchdog(partition.platform(), work.callTimeout(partition.settings()), reporter)) {
             return watchdog.call(null, action::get);
         }
+    }
+
+    private boolean holdsLease() {
+        return partition.isHeld();
     }
 
     private void schedule(long nanos) {
